@@ -56,7 +56,8 @@ check_docs() {
 broken_links() {
 	local page target
 	files '*.md' | while IFS= read -r page; do
-		grep -oE '\]\([^)#[:space:]]+' "$page" | cut -c3- | grep -vE '^[a-z]+:' | sort -u |
+		sed 's/\x60[^\x60]*\x60//g' "$page" | # code in backticks is no link
+			grep -oE '\]\([^)#[:space:]]+' | cut -c3- | grep -vE '^[a-z]+:' | sort -u |
 			while IFS= read -r target; do
 				[[ -e $(dirname "$page")/$target ]] || echo "$page: $target"
 			done || true
