@@ -4,7 +4,6 @@
 package gateway
 
 import (
-	"errors"
 	"io"
 	"net"
 	"syscall"
@@ -15,8 +14,6 @@ import (
 
 // closeTimeout is how long a client may take to notice that its connection was closed.
 const closeTimeout = time.Second
-
-var errMemory = errors.New("the gateway is short of memory; send less at a time")
 
 // writeReply sends replies. A client that is too slow to read them is disconnected.
 func (s *session) writeReply(reply []byte) error {
@@ -35,22 +32,24 @@ func (s *session) writeAndClose(reply []byte) {
 	if s.writeReply(reply) != nil {
 		return
 	}
-	if half, ok := s.conn.(interface{ CloseWrite() error }); !ok || half.CloseWrite() != nil {
-		return
+	under := s.rawConn()
+	for _, conn := range []net.Conn{s.conn, under} { // the end of TLS alone would not flush the socket
+		if half, ok := conn.(interface{ CloseWrite() error }); ok {
+			_ = half.CloseWrite()
+		}
 	}
 	// Closing the connection fully while data arrives would discard the replies.
-	under := s.rawConn()
 	_ = under.SetReadDeadline(time.Now().Add(closeTimeout))
 	_, _ = io.Copy(io.Discard, under)
 }
 
-// hasUnreadInput reports whether data has arrived that has not been read yet.
-func (s *session) hasUnreadInput() (more bool) {
+// hasMoreInput reports whether the client has sent anything after its current requests.
+func (s *session) hasMoreInput() (more bool) {
 	s.withSocket(func(fd int) {
 		n, err := unix.IoctlGetInt(fd, unix.TIOCINQ)
 		more = err == nil && n > 0
 	})
-	return more
+	return more || s.from < s.to
 }
 
 // rawConn returns the connection below TLS.
@@ -67,27 +66,5 @@ func (s *session) withSocket(f func(fd int)) {
 		if raw, err := conn.SyscallConn(); err == nil {
 			_ = raw.Control(func(fd uintptr) { f(int(fd)) })
 		}
-	}
-}
-
-// reserveMemory reserves memory for a buffer of this size. Small buffers do not count.
-func (s *session) reserveMemory(size int) error {
-	if size <= 4*activeBufferSize || size <= s.reserved {
-		return nil
-	}
-	more := int64(size - s.reserved)
-	if s.g.memory.Add(more) > s.g.MaxMemory {
-		s.g.memory.Add(-more)
-		return errMemory
-	}
-	s.reserved = size
-	return nil
-}
-
-// releaseMemory returns all reserved memory.
-func (s *session) releaseMemory() {
-	if s.reserved > 0 {
-		s.g.memory.Add(-int64(s.reserved))
-		s.reserved = 0
 	}
 }

@@ -132,9 +132,12 @@ func answerHello(s *session, dst []byte, args [][]byte) []byte {
 
 const clientNameError = "ERR Client names cannot contain spaces, newlines or special characters."
 
+// maxClientName limits the bytes of a name, which stays in memory as long as the client is connected.
+const maxClientName = 1024
+
 // isValidClientName reports whether a name can appear in CLIENT LIST.
 func isValidClientName(name string) bool {
-	return !strings.ContainsFunc(name, func(r rune) bool { return r < '!' || r > '~' })
+	return len(name) <= maxClientName && !strings.ContainsFunc(name, func(r rune) bool { return r < '!' || r > '~' })
 }
 
 // setName takes the lock, since CLIENT LIST shows the name to other clients.

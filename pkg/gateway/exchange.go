@@ -20,7 +20,7 @@ type part struct {
 }
 
 // exchangeParts gets a reply for each part. Elasticell's proxy answers in any order, so each part gets a
-// connection of its own, and all parts run in parallel. Redis answers in order and gets all parts on one
+// connection of its own, and up to MaxPipeline parts run in parallel. Redis answers in order and gets all parts on one
 // connection.
 func (s *session) exchangeParts(parts []part) {
 	deadline := time.Now().Add(s.g.Timeout)
@@ -31,6 +31,10 @@ func (s *session) exchangeParts(parts []part) {
 	got := 0
 	for i := range parts {
 		p := &parts[i]
+		if i-got == s.g.MaxPipeline { // or one request with many keys could take all connections
+			s.receiveReply(&parts[got], deadline)
+			got++
+		}
 		for {
 			// A session must not hold connections while it waits for another, or sessions could deadlock.
 			var err error
@@ -45,17 +49,12 @@ func (s *session) exchangeParts(parts []part) {
 				p.reply = s.unreachedReply(err)
 				break
 			}
-			s.receiveReply(&parts[got])
+			s.receiveReply(&parts[got], deadline)
 			got++
 		}
 	}
 	for ; got < len(parts); got++ {
-		p := &parts[got]
-		if got > 0 && p.conn != nil && !time.Now().Before(deadline) {
-			// The parts before may have used up the time, while this reply may have arrived long ago.
-			_ = p.conn.SetReadDeadline(time.Now().Add(lateReplyTimeout))
-		}
-		s.receiveReply(p)
+		s.receiveReply(&parts[got], deadline)
 	}
 	for i := range parts {
 		s.retryPart(&parts[i], deadline)
@@ -63,13 +62,16 @@ func (s *session) exchangeParts(parts []part) {
 }
 
 // receiveReply reads the reply to a part. If the part has to be sent again, it remains without a reply.
-func (s *session) receiveReply(p *part) {
+func (s *session) receiveReply(p *part, deadline time.Time) {
 	if p.conn == nil {
 		return
 	}
+	if time.Until(deadline) <= 0 { // other parts may have used up the time, while this reply has arrived long ago
+		_ = p.conn.SetReadDeadline(time.Now().Add(lateReplyTimeout))
+	}
 	from := len(s.replies)
 	var err error
-	s.replies, s.ends, err = p.conn.receiveReplies(s.replies, s.ends[:0], 1, s.reserveMemory)
+	s.replies, s.ends, err = p.conn.receiveReplies(s.replies, s.ends[:0], 1, s.reserveForReplies)
 	if len(s.ends) == 0 {
 		s.handleFailure(p, err)
 		return
@@ -95,6 +97,8 @@ func (s *session) handleFailure(p *part, err error) {
 // settleFailure sets an error as the reply to a failed part, unless the part may be sent again.
 func (s *session) settleFailure(p *part, received bool, err error) {
 	switch {
+	case errors.Is(err, errMemory) && p.access == writes:
+		p.reply = appendError(nil, "ERR the gateway is short of memory for the reply; the write may have been carried out")
 	case errors.Is(err, errMemory):
 		p.reply = appendError(nil, "ERR "+err.Error())
 	case !isConnectionLost(err):
@@ -126,7 +130,7 @@ func (s *session) retryPart(p *part, deadline time.Time) {
 			s.handleFailure(p, err)
 			continue
 		}
-		s.receiveReply(p)
+		s.receiveReply(p, deadline)
 	}
 }
 
@@ -152,7 +156,7 @@ func (s *session) exchangePipelined(parts []part, deadline time.Time) {
 	from := len(s.replies)
 	s.ends = s.ends[:0]
 	if err = u.sendRequests(s.requests, deadline); err == nil {
-		s.replies, s.ends, err = u.receiveReplies(s.replies, s.ends, len(parts), s.reserveMemory)
+		s.replies, s.ends, err = u.receiveReplies(s.replies, s.ends, len(parts), s.reserveForReplies)
 	}
 	for i, end := range s.ends {
 		parts[i].reply, from = s.replies[from:end:end], end

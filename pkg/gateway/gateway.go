@@ -142,11 +142,14 @@ func (g *Gateway) closeIdleUpstreams(ctx context.Context) {
 	}
 }
 
+// extraProbes is how many probes may connect beyond MaxClients. A full gateway still serves its clients.
+const extraProbes = 16
+
 // admitClient opens a session, unless there are too many clients.
 func (g *Gateway) admitClient(conn net.Conn, isProbe bool) *session {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if len(g.sessions) >= g.MaxClients {
+	if extra := len(g.sessions) - g.MaxClients; extra >= extraProbes || extra >= 0 && !isProbe {
 		g.metrics.refusedClients.Inc()
 		_ = conn.SetWriteDeadline(time.Now().Add(retryPause))
 		_, _ = conn.Write(appendError(nil, "ERR max number of clients reached"))

@@ -21,6 +21,16 @@ type plan struct {
 	shape  shape                                                   // if it differs from the command's
 }
 
+// sizeOfCalls returns the bytes of all arguments.
+func sizeOfCalls(calls []call) (size int) {
+	for _, c := range calls {
+		for _, arg := range c {
+			size += len(arg)
+		}
+	}
+	return size
+}
+
 // call is one request to Elasticell.
 type call [][]byte
 
@@ -57,6 +67,11 @@ func firstError(replies [][]byte) []byte {
 		}
 	}
 	return nil
+}
+
+// partialError returns the error of a write whose other steps may have succeeded.
+func partialError(step []byte) []byte {
+	return appendError(nil, "ERR the command may have been carried out in part; a step failed with: "+strings.TrimSpace(string(step[1:])))
 }
 
 // joinReplies combines the replies into one array.
@@ -114,7 +129,7 @@ func planMSet(args [][]byte) (plan, string) {
 	}
 	p := plan{finish: func(_ asker, _ [][]byte, replies [][]byte) []byte {
 		if bad := firstError(replies); bad != nil {
-			return bad
+			return partialError(bad)
 		}
 		return okReply
 	}}

@@ -4,19 +4,14 @@
 package gateway
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 )
 
-var emptyString = appendString(nil, "")
-
-// planHGet checks whether a missing field exists, since Elasticell returns empty fields as missing.
 func planHGet([][]byte) (plan, string) {
 	return plan{finish: func(ask asker, args [][]byte, replies [][]byte) []byte {
-		if isNull(replies[0]) && integerValue(ask(newCall("hexists", args[1], args[2]))[0]) == 1 {
-			return emptyString
-		}
-		return replies[0]
+		return restoreEmptyFields(ask, args[1], args[2:], replies)[0]
 	}}, ""
 }
 
@@ -25,21 +20,43 @@ func planHMGet([][]byte) (plan, string) {
 		if isError(replies[0]) {
 			return replies[0]
 		}
-		all := arrayElements(replies[0])
-		var absent []int
-		var calls []call
-		for i, e := range all {
-			if isNull(e) {
-				absent, calls = append(absent, i), append(calls, newCall("hexists", args[1], args[2+i]))
-			}
-		}
-		for i, there := range ask(calls...) {
-			if integerValue(there) == 1 {
-				all[absent[i]] = emptyString
-			}
-		}
-		return joinReplies(nil, nil, all)
+		return joinReplies(nil, nil, restoreEmptyFields(ask, args[1], args[2:], arrayElements(replies[0])))
 	}}, ""
+}
+
+// restoreEmptyFields corrects the values of some fields of a hash, or returns a single error. Elasticell returns an empty
+// field as missing. A field that is missing and then exists may also have been set in between. Only HGETALL shows the
+// existence and the value of a field at the same moment.
+func restoreEmptyFields(ask asker, key []byte, fields, values [][]byte) [][]byte {
+	var calls []call
+	for i, value := range values {
+		if isNull(value) {
+			calls = append(calls, newCall("hexists", key, fields[i]))
+		}
+	}
+	exist := ask(calls...)
+	if bad := firstError(exist); bad != nil {
+		return [][]byte{bad}
+	}
+	if !slices.ContainsFunc(exist, func(reply []byte) bool { return integerValue(reply) == 1 }) {
+		return values
+	}
+	all := ask(newCall("hgetall", key))
+	if isError(all[0]) {
+		return all
+	}
+	hash := map[string][]byte{}
+	for pairs := arrayElements(all[0]); len(pairs) > 1; pairs = pairs[2:] {
+		field, _, _ := readValue(pairs[0], 0)
+		value, _, _ := readValue(pairs[1], 0)
+		hash[string(field.text)] = appendString(nil, value.text)
+	}
+	for i := range values {
+		if values[i] = hash[string(fields[i])]; values[i] == nil {
+			values[i] = appendNull(nil, false)
+		}
+	}
+	return values
 }
 
 func planHMSet(args [][]byte) (plan, string) {
@@ -93,11 +110,13 @@ func planPush(args [][]byte) (plan, string) {
 	}
 	return plan{calls: []call{args[:3]}, finish: func(ask asker, args [][]byte, replies [][]byte) []byte {
 		last := replies[0]
+		if isError(last) {
+			return last
+		}
 		for _, v := range args[3:] {
-			if isError(last) {
-				break
+			if last = ask(call{args[0], args[1], v})[0]; isError(last) {
+				return partialError(last)
 			}
-			last = ask(call{args[0], args[1], v})[0]
 		}
 		return last
 	}}, ""
@@ -126,7 +145,7 @@ func planPop(args [][]byte) (plan, string) {
 		for range min(n, integerValue(replies[0])) {
 			element := ask(call{args[0], args[1]})[0]
 			if isError(element) {
-				return element
+				return partialError(element)
 			}
 			if isNull(element) {
 				break
@@ -144,7 +163,8 @@ func planLInsert(args [][]byte) (plan, string) {
 		where = "1"
 	case !isWord(args[2], "before"):
 		return plan{}, syntaxError
-	case len(args[4]) == 0:
+	}
+	if len(args[4]) == 0 {
 		return plan{}, emptyValueError
 	}
 	return plan{calls: []call{newCall("linsert", args[1], []byte(where), args[3], args[4])}}, ""
@@ -191,15 +211,16 @@ options:
 		return plan{}, ""
 	}
 	return plan{calls: []call{newCall("zadd", args[1], pairs[0], pairs[1])}, finish: func(ask asker, args [][]byte, replies [][]byte) []byte {
+		if isError(replies[0]) {
+			return replies[0]
+		}
 		added := integerValue(replies[0])
-		for last := replies[0]; len(pairs) > 0; {
-			if isError(last) {
-				return last
+		for pair := range slices.Chunk(pairs[2:], 2) {
+			reply := ask(newCall("zadd", args[1], pair[0], pair[1]))[0]
+			if isError(reply) {
+				return partialError(reply)
 			}
-			if pairs = pairs[2:]; len(pairs) > 0 {
-				last = ask(newCall("zadd", args[1], pairs[0], pairs[1]))[0]
-				added += integerValue(last)
-			}
+			added += integerValue(reply)
 		}
 		return appendInteger(nil, added)
 	}}, ""

@@ -7,20 +7,13 @@ import (
 	"errors"
 	"hash/maphash"
 	"net"
+	"slices"
 	"strings"
 	"time"
 )
 
-const (
-	// idleBufferSize is the buffer size for a silent client, activeBufferSize the minimum for an active one.
-	idleBufferSize, activeBufferSize = 512, 16 << 10
-	// maxKeptBuffer is the largest buffer that a client keeps between requests.
-	maxKeptBuffer = 512 << 10
-	// maxKeptKeys is the most keys of a pipeline for which a client keeps the room between pipelines.
-	maxKeptKeys = 1024
-	// idleBufferTime is how long a client must be silent before its buffers are freed.
-	idleBufferTime = time.Second
-)
+// idleBufferTime is how long a client must be silent before its buffers are freed.
+const idleBufferTime = time.Second
 
 // session serves one client.
 type session struct {
@@ -35,6 +28,8 @@ type session struct {
 	resp3    bool
 	hasQuit  bool // the client sent QUIT
 	identity identity
+	// inTransaction is set between MULTI and EXEC, see trackTransaction.
+	inTransaction bool
 
 	parser parser
 	buffer []byte
@@ -45,7 +40,7 @@ type session struct {
 	readDeadline, writeDeadline time.Time // deadlines set on the connection
 
 	// Apart from reserved, the following fields are only valid while requests are being answered. replies
-	// holds the upstream's answers, results the replies that the gateway has made or translated, and out the
+	// holds the upstream's answers, results the replies that the gateway has translated, and out the
 	// replies to a whole pipeline.
 	tasks    []task
 	parts    []part
@@ -54,7 +49,8 @@ type session struct {
 	replies  []byte
 	results  []byte
 	out      []byte
-	reserved int
+	reserved int            // bytes, see reserveMemory
+	planned  int            // bytes, see reserveForPlan
 	waves    map[uint64]int // wave of the latest request for each key, by the key's hash
 }
 
@@ -96,13 +92,14 @@ func (s *session) serve() error {
 			}
 		}
 		s.recycleBuffers()
+		s.restartWait()
 	}
 }
 
 // isBetweenRequests reports whether the client seems to expect nothing more after the replies to its current
 // requests. A client that has only greeted the gateway is about to send a real request.
 func (s *session) isBetweenRequests() bool {
-	return s.tasks[len(s.tasks)-1].accessesData() && s.from == s.to && !s.hasUnreadInput()
+	return s.tasks[len(s.tasks)-1].accessesData() && !s.hasMoreInput()
 }
 
 // accessesData reports whether the request reads or writes data.
@@ -147,22 +144,29 @@ func (s *session) readMore() error {
 	}
 	if size := max(s.needed, s.to+1); size > len(s.buffer) {
 		// Grow to at most twice the received size, so that clients cannot allocate memory by merely
-		// announcing a large request.
-		size = max(min(size, 2*s.to), s.to+1, activeBufferSize)
-		if err := s.reserveMemory(size); err != nil {
+		// announcing a large request. Grow by at least a quarter, so that many short arguments cause few copies.
+		size = max(min(size, 2*s.to), s.to+s.to/4, activeBufferSize)
+		if err := s.reserveMemory(size - len(s.buffer)); err != nil {
 			return err
 		}
 		s.buffer = append(make([]byte, 0, size), s.buffer[:s.to]...)[:size]
 	}
 	for {
-		if now := time.Now(); s.readDeadline.Sub(now) < idleBufferTime/2 {
+		now := time.Now()
+		if end, late := s.waitLimit(); !now.Before(end) {
+			return late
+		}
+		if s.readDeadline.Sub(now) < idleBufferTime/2 {
 			s.readDeadline = now.Add(idleBufferTime)
 			_ = s.conn.SetReadDeadline(s.readDeadline)
 		}
 		n, err := s.conn.Read(s.buffer[s.to:])
 		if n > 0 {
 			if s.to == 0 {
-				s.waitingSince = time.Now()
+				s.restartWait()
+			}
+			if s.readDeadline.Sub(now) > idleBufferTime { // the client is no longer idle
+				s.readDeadline = time.Time{}
 			}
 			s.to += n
 			return nil
@@ -177,54 +181,32 @@ func (s *session) readMore() error {
 	}
 }
 
-// handleIdle is called when nothing has arrived for a while. It frees the buffers and enforces the timeouts.
-func (s *session) handleIdle() error {
-	limit, late := s.g.IdleTimeout, errIdle
-	if s.to > 0 {
-		limit, late = s.g.SlowTimeout, errSlow
-	} else {
-		if !s.isAuthenticated() { // or unauthenticated clients could take up all connections
-			limit = s.g.SlowTimeout
-		}
-		s.buffer, s.tasks, s.parts, s.ends, s.waves = make([]byte, idleBufferSize), nil, nil, nil, nil
-		s.parser.args, s.parser.spans = nil, nil
-		s.requests, s.replies, s.results, s.out = nil, nil, nil, nil
-		s.releaseMemory()
+// restartWait renews the client's time limit. The limit of a stranger runs until it authenticates, or strangers could keep
+// all connections.
+func (s *session) restartWait() {
+	if s.isProbe || s.isAuthenticated() {
+		s.waitingSince = time.Now()
 	}
-	now := time.Now()
-	end := s.waitingSince.Add(limit)
-	switch {
-	case s.g.stopped.Load():
-		return errStopped
-	case !now.Before(end):
-		return late
-	}
-	s.readDeadline = end
-	return s.conn.SetReadDeadline(end)
 }
 
-// recycleBuffers keeps the buffers for the next requests, unless they have grown too large.
-func (s *session) recycleBuffers() {
-	for _, b := range []*[]byte{&s.requests, &s.replies, &s.results, &s.out} {
-		if cap(*b) > maxKeptBuffer {
-			*b = nil
-		}
+// waitLimit returns when the wait for the client ends, and with which error.
+func (s *session) waitLimit() (time.Time, error) {
+	if s.to > 0 || !s.isAuthenticated() {
+		return s.waitingSince.Add(s.g.SlowTimeout), errSlow
 	}
-	if len(s.waves) > maxKeptKeys {
-		s.waves = nil
+	return s.waitingSince.Add(s.g.IdleTimeout), errIdle
+}
+
+// handleIdle frees the buffers when nothing has arrived for a while.
+func (s *session) handleIdle() error {
+	if s.g.stopped.Load() {
+		return errStopped
 	}
-	clear(s.waves)
-	if s.from == s.to {
-		s.from, s.to = 0, 0
-		if len(s.buffer) > maxKeptBuffer {
-			s.buffer = make([]byte, activeBufferSize)
-		}
+	if s.to == 0 {
+		s.freeBuffers(idleBufferSize)
 	}
-	if s.reserved > maxKeptBuffer && len(s.buffer) <= maxKeptBuffer {
-		s.releaseMemory()
-		_ = s.reserveMemory(maxKeptBuffer)
-	}
-	s.waitingSince = time.Now()
+	s.readDeadline, _ = s.waitLimit()
+	return s.conn.SetReadDeadline(s.readDeadline)
 }
 
 // answerRequests executes the requests and returns their replies in order.
@@ -251,8 +233,11 @@ func (s *session) answerRequests() []byte {
 	for i := range s.tasks {
 		s.g.metrics.observeRequest(s.tasks[i].command, s.tasks[i].reply, took)
 	}
-	if len(s.tasks) == 1 {
+	switch {
+	case len(s.tasks) == 1:
 		return s.tasks[0].reply
+	case s.repliesPassUnchanged():
+		return s.replies
 	}
 	s.out = s.out[:0]
 	for i := range s.tasks {
@@ -261,28 +246,51 @@ func (s *session) answerRequests() []byte {
 	return s.out
 }
 
+// repliesPassUnchanged reports whether the upstream's answers, as they are, make up the replies to the client.
+func (s *session) repliesPassUnchanged() bool {
+	rest := s.replies
+	for i := range s.tasks {
+		reply := s.tasks[i].reply
+		if len(reply) == 0 || len(reply) > len(rest) || &reply[0] != &rest[0] {
+			return false
+		}
+		rest = rest[len(reply):]
+	}
+	return len(rest) == 0
+}
+
 // prepareTask decides how to answer a request, and answers it at once if that does not need the upstream.
 func (s *session) prepareTask(t *task) {
-	from := len(s.results)
 	t.command, t.resp3 = findCommand(t.args[0]), s.resp3
+	s.trackTransaction(t)
 	refusal := s.refusalOf(t)
-	if refusal == "" && t.command.local != nil {
-		s.results = t.command.local(s, s.results, t.args)
-		t.reply = s.results[from:len(s.results):len(s.results)]
-		return
-	}
-	if refusal == "" && t.command.plan != nil {
-		switch {
-		case !s.g.UpstreamIsRedis:
-			t.plan, refusal = t.command.plan(t.args)
-		case s.resp3: // Redis needs no plan, but the plan knows the type of the reply
-			p, _ := t.command.plan(t.args)
-			t.plan.shape = p.shape
-		}
+	if refusal == "" && (t.command.local != nil || t.command.plan != nil) {
+		refusal = s.planTask(t)
 	}
 	if refusal != "" {
-		t.reply = appendError(nil, refusal)
+		t.plan, t.reply = plan{}, appendError(nil, refusal)
 	}
+}
+
+// planTask gives a request its plan or its local reply. It returns an error message for the client, or "".
+func (s *session) planTask(t *task) (refusal string) {
+	const freeArguments = 4 // enough for any command with one key and one value
+	if err := s.reserveForPlan(max(len(t.args)-freeArguments, 0) * plannedArgumentSize); err != nil {
+		return "ERR " + err.Error()
+	}
+	switch {
+	case t.command.local != nil:
+		t.reply = t.command.local(s, nil, t.args)
+	case !s.g.UpstreamIsRedis:
+		t.plan, refusal = t.command.plan(t.args)
+	case s.resp3: // Redis needs no plan, but the plan knows the type of the reply
+		p, _ := t.command.plan(t.args)
+		t.plan.shape = p.shape
+	}
+	if err := s.reserveForPlan(sizeOfCalls(t.plan.calls) + 2*len(t.reply)); err != nil {
+		return "ERR " + err.Error()
+	}
+	return refusal
 }
 
 // refusalOf returns Redis' error message if the request must be rejected, and "" otherwise.
@@ -298,6 +306,8 @@ func (s *session) refusalOf(t *task) string {
 		return "NOPERM this port only tells whether a key can be read; send GET"
 	case !s.isAuthenticated() && c.name != "auth" && c.name != "hello" && c.name != "quit" && c.name != "reset":
 		return "NOAUTH Authentication required."
+	case s.inTransaction && c.access != none:
+		return transactionError
 	case c.access == writes && s.isReadOnly():
 		return "NOPERM this user has no permissions to run the '" + c.name + "' command"
 	}
@@ -407,6 +417,10 @@ func (s *session) finishTask(t *task) {
 
 // askUpstream is the asker for plans.
 func (s *session) askUpstream(calls ...call) [][]byte {
+	s.requests = s.requests[:0] // all earlier parts have been answered
+	if err := s.reserveMemory(sizeOfCalls(calls)); err != nil {
+		return slices.Repeat([][]byte{appendError(nil, "ERR "+err.Error())}, len(calls))
+	}
 	parts := make([]part, len(calls))
 	for i, c := range calls {
 		parts[i] = s.newPart(c)

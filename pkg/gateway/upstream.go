@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -43,6 +44,9 @@ type pool struct {
 // get returns a free connection, or opens one if the limit permits, retrying until the deadline. If all
 // connections are in use, it waits for one if wait is set, and otherwise returns errBusy.
 func (p *pool) get(wait bool, deadline time.Time) (*upstream, error) {
+	if time.Until(deadline) <= 0 { // a request would fail at once, and cost the connection
+		return nil, os.ErrDeadlineExceeded
+	}
 	p.mu.Lock()
 	if n := len(p.free); n > 0 {
 		u := p.free[n-1]
@@ -168,7 +172,7 @@ func (u *upstream) receiveReplies(dst []byte, ends []int, count int, reserve fun
 	s := scanner{missing: 1}
 	needed := 1
 	for {
-		if err := reserve(len(dst) + needed); err != nil {
+		if err := reserve(from + needed); err != nil {
 			return dst[:whole], ends, err
 		}
 		dst = slices.Grow(dst, max(needed-(len(dst)-from), len(dst)-from, 512))

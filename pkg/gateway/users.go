@@ -9,6 +9,7 @@ import (
 	"crypto/subtle"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 )
@@ -28,7 +29,7 @@ type user struct {
 //
 //	user NAME on|off [nopass] [>PASSWORD ...] [#SHA256 ...] [+@all|+@read]
 //
-// A user may have several passwords, and may write unless +@read is given. ~* and &* are accepted and
+// A user may have several passwords, and may write unless +@read is its only permission. ~* and &* are accepted and
 // ignored.
 func NewUsers(file []byte) (*Users, error) {
 	u := &Users{}
@@ -70,12 +71,10 @@ func parseUser(rules []string) (*user, error) {
 		case rule == "on", rule == "off":
 			u.enabled = rule == "on"
 		case rule == "nopass":
-			u.noPassword = true
-		case rule == "+@all":
-			u.readOnly = false
+			u.noPassword, u.passwords = true, nil
 		case rule == "+@read":
-			u.readOnly = true
-		case rule == "~*", rule == "&*":
+			u.readOnly = !slices.Contains(rules, "+@all")
+		case rule == "+@all", rule == "~*", rule == "&*":
 		case rule[0] == '>' && len(rule) > 1:
 			u.passwords = append(u.passwords, sha256.Sum256([]byte(rule[1:])))
 		case rule[0] == '#':
@@ -88,6 +87,7 @@ func parseUser(rules []string) (*user, error) {
 			return nil, fmt.Errorf("word %d is none of on, off, nopass, >PASSWORD, #SHA256, +@all, +@read, ~* and &*", i+3)
 		}
 	}
+	u.noPassword = u.noPassword && len(u.passwords) == 0 // as in Redis, the later rule counts
 	return u, nil
 }
 

@@ -19,6 +19,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -218,4 +219,11 @@ func pingOver(conn *tls.Conn) string {
 		return err.Error()
 	}
 	return string(answer[:n])
+}
+
+func TestUserRulesCombineAsInRedis(t *testing.T) {
+	u, err := parseUser(strings.Fields("on nopass >secret +@all +@read"))
+	require.NoError(t, err)
+	assert.False(t, u.noPassword, "a password ends nopass")
+	assert.False(t, u.readOnly, "permissions add up")
 }
