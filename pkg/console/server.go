@@ -9,7 +9,9 @@ import (
 	"embed"
 	"fmt"
 	"io/fs"
+	"net"
 	"net/http"
+	"net/url"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -98,7 +100,19 @@ func (s *Server) Handler(ctx context.Context) http.Handler {
 		mux.HandleFunc("POST /clusters/{namespace}/{name}/change", s.serveChange)
 	}
 	// A proxy that logs people in may add their tokens to any request, so requests that other pages make are refused.
-	return limited(http.NewCrossOriginProtection().Handler(mux))
+	return limited(localOnly(http.NewCrossOriginProtection().Handler(mux)))
+}
+
+// localOnly refuses requests for a DNS name. A hostile page could point its own name at a forwarded port, and browsers
+// would then let the page read the console.
+func localOnly(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if host := (&url.URL{Host: r.Host}).Hostname(); host != "localhost" && net.ParseIP(host) == nil {
+			http.Error(w, "Open the console at localhost or at an IP address. A proxy must not pass on the header Host.", http.StatusMisdirectedRequest)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
 }
 
 // policy lets the page load and ask nothing but this server.

@@ -311,3 +311,14 @@ func TestPage(t *testing.T) {
 		assert.NotContains(t, strings.ReplaceAll(string(text), "http://www.w3.org/2000/svg", ""), "://", path)
 	}
 }
+
+func TestForeignHostsAreRefused(t *testing.T) {
+	for host, want := range map[string]int{
+		"localhost:8080": http.StatusOK, "127.0.0.1": http.StatusOK, "[::1]:8080": http.StatusOK,
+		"localhost.example.com:8080": http.StatusMisdirectedRequest,
+	} {
+		answer := httptest.NewRecorder()
+		(&Server{}).Handler(t.Context()).ServeHTTP(answer, httptest.NewRequest(http.MethodGet, "http://"+host+"/", nil))
+		assert.Equal(t, want, answer.Code, host)
+	}
+}
