@@ -184,6 +184,9 @@ func (r *router) handleReply(u *storeConn, frame []byte, flush bool) {
 	id, kind := parseHead(frame)
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if flush {
+		defer r.proxy.Flush()
+	}
 	q := r.unanswered[id]
 	if q == nil || q.store != u.address {
 		return // the link has already answered
@@ -196,9 +199,6 @@ func (r *router) handleReply(u *storeConn, frame []byte, flush bool) {
 		if q.tries > 0 {
 			r.leader = u.address
 		}
-	}
-	if flush {
-		_ = r.proxy.Flush()
 	}
 }
 

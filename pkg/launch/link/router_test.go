@@ -31,8 +31,8 @@ const done = 103 // any type but a refusal
 
 // store is a program that answers the requests for which it is the leader, and refuses the others.
 type store struct {
-	leads, silent atomic.Bool
-	asked         atomic.Int32
+	leads, silent, repeats atomic.Bool
+	asked                  atomic.Int32
 }
 
 // startStore runs a store in a pod.
@@ -52,6 +52,8 @@ func startStore(p *pod, address string) *store {
 			id, _ := parseHead(frame)
 			switch {
 			case s.silent.Load():
+			case s.repeats.Load():
+				_, _ = conn.Write(slices.Repeat(frameOf(id, done, p.Pod), 2))
 			case s.leads.Load():
 				_, _ = conn.Write(frameOf(id, done, p.Pod))
 			default:
@@ -123,6 +125,15 @@ func (c *cluster) answer(in *bufio.Reader) (id, text string) {
 		m = m[n+protowire.ConsumeFieldValue(number, wire, m[n:]):]
 	}
 	return id, text
+}
+
+func TestSurplusReplyHoldsNoReplyBack(t *testing.T) {
+	c := newCluster(t)
+	c.stores[0].repeats.Store(true)
+	conn := c.connect(0)
+	c.send(conn, "a")
+	id, _ := c.answer(bufio.NewReader(conn))
+	assert.Equal(t, "a", id)
 }
 
 // TestOtherPodsCannotReachStores connects to a proxy's pod from outside of its loopback.
