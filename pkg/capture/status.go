@@ -38,7 +38,11 @@ func LastAnswer(v *observed.Cluster, written time.Time) *pdstate.Snapshot {
 		return nil
 	}
 	status := &v.Object.Status
-	s := &pdstate.Snapshot{At: written, LeaderSince: written, Registered: map[uint64]time.Time{}}
+	since := written
+	if status.PD.LeaderSince != nil {
+		since = status.PD.LeaderSince.Time
+	}
+	s := &pdstate.Snapshot{At: written, LeaderSince: since, Registered: map[uint64]time.Time{}}
 	s.System.AlreadyBootstrapped = status.Bootstrapped
 	if m := v.PD.Named(status.PD.Leader); m.Pod != nil && m.Pod.Status.PodIP != "" {
 		s.LeaderEndpoint = observed.PDEndpoint(m.Pod)

@@ -103,7 +103,7 @@ func answer(v *observed.Cluster, e controller.Explanation) string {
 	case len(e.Operations) > 0 && e.Operations[0].Action != "":
 		return "The operator is working: " + e.Operations[0].Message + "."
 	case len(e.Operations) > 0:
-		return "The operator is waiting: " + e.Operations[0].Message + "."
+		return joinWait("The operator is waiting", e.Operations[0].Message) + "."
 	case len(e.Waits) > 0:
 		return joinWait("The operator is waiting", firstMessage(e.Waits)) + "."
 	case len(e.Problems) > 0:

@@ -50,7 +50,7 @@ func MoveLeaders(c *capture.Capture, factory pdapi.Factory, pod string, keep tim
 	}
 	transfers, stuck := store.PlanTransfers(v.PDState, v.PDState.Cells, m.Store.ID)
 	if len(transfers) == 0 && keep == 0 {
-		return nil, fmt.Errorf("nothing to do: %s leads %d cells, and no other store could lead them", pod, stuck)
+		return nil, fmt.Errorf("nothing to do: %s leads no cell that another store could lead", pod)
 	}
 	effect := fmt.Sprintf("PD moves the leaders of %d cells from %s to other stores, one at a time.", len(transfers), pod)
 	if stuck > 0 {

@@ -247,7 +247,7 @@ func (e *fakeElasticell) formPD(k *fakeKubernetes, cluster string) {
 		return
 	}
 	e.pd = pdtest.New(pdtest.Config{
-		ClusterID: 0xc1, Members: names, Now: time.Now,
+		ClusterID: 0xc1, Members: names, Cells: k.cells, Now: time.Now,
 		ClientURL: func(name string) string {
 			ordinal, _ := naming.Ordinal(name)
 			return fmt.Sprintf("http://%s:%d", e.podIP(naming.PD, ordinal), naming.PDClientPort)

@@ -41,7 +41,7 @@ func Operations() []manager.Operation {
 			Name: "KeepReturnedStore", Kind: manager.Replacing, Next: store.NextReturn, Run: departures.Run,
 		},
 		{
-			Name: "BuryLostStore", Kind: manager.Replacing, Next: store.NextLostTombstone, Run: departures.Run,
+			Name: "TombstoneLostStore", Kind: manager.Replacing, Next: store.NextLostTombstone, Run: departures.Run,
 			Conditions: manager.Conditions{Commit: checks{store.DrainedWithoutReport}},
 		},
 		{

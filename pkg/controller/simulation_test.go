@@ -30,6 +30,9 @@ type simulation struct {
 	controller     *Controller
 	stopController func()
 	kubernetes     fakeKubernetes
+	// cells is the number of cells of new clusters, 1 by default. readKeys answers for the proxies; it may be nil.
+	cells    int
+	readKeys func(ctx context.Context, proxy string, keys [][]byte) error
 }
 
 // simulate runs a test with a running controller. prepare runs before the controller starts.
@@ -51,7 +54,7 @@ func (s *simulation) startController() {
 	s.t.Helper()
 	c, err := New(Options{
 		Kube: s.Kube, Cells: s.Cells, Events: s.events, PD: ct.FarmPDFactory(s.farm),
-		LauncherImage: ct.LauncherImage, ClusterResources: true,
+		LauncherImage: ct.LauncherImage, ClusterResources: true, ReadKeys: s.readKeys,
 	})
 	require.NoError(s.t, err)
 	ctx, cancel := context.WithCancel(s.t.Context())

@@ -80,6 +80,9 @@ func TestStalledGeneration(t *testing.T) {
 	v.Now = v.Now.Add(time.Minute)
 	assert.Equal(t, stalled, ComputeStatus(v, problem, stalled), "it stays so")
 
+	problem.RetentionFailed = true
+	assert.EqualValues(t, 4, ComputeStatus(v, problem, refused).ObservedGeneration, "the volumes are not safe yet")
+
 	gone := ComputeStatus(v, manager.Result{}, stalled)
 	assert.Equal(t, [2]int64{4, 4}, generations(&gone), "the obstacle is gone, but the spec is not applied yet")
 	done := ComputeStatus(v, manager.Result{SpecApplied: true}, stalled)

@@ -117,7 +117,9 @@ func pdStatus(c *observed.Cluster, old v1alpha1.PDStatus) v1alpha1.PDStatus {
 	if c.PDUnavailable() != "" {
 		return s
 	}
-	s.Leader = c.PDLeaderPod()
+	if s.Leader, s.LeaderSince = c.PDLeaderPod(), old.LeaderSince; s.Leader != old.Leader {
+		s.LeaderSince = new(metav1.NewTime(c.Now.Truncate(time.Second)))
+	}
 	s.Members = map[string]v1alpha1.PDMember{}
 	for _, m := range c.PD.Members {
 		if m.PD == nil {
@@ -251,9 +253,9 @@ func setConditions(c *observed.Cluster, r manager.Result, s *v1alpha1.CellCluste
 	}
 	stalled, why := stalledCondition(c, r, s)
 	set(v1alpha1.ConditionStalled, stalled, why)
-	if stalled == metav1.ConditionTrue {
+	if stalled == metav1.ConditionTrue && !r.RetentionFailed {
 		// The operator has seen this spec and cannot carry it out. With an older generation, tools would take it for
-		// busy. Ready keeps the generation that has been applied.
+		// busy. Ready keeps the generation that has been applied. The retention must never seem applied too early.
 		s.ObservedGeneration = c.Object.Generation
 	}
 	if spread, reason, text := c.SpreadCondition(); c.IsSuspended() {

@@ -63,6 +63,7 @@ func (c *Controller) sync(ctx context.Context, k types.NamespacedName) (manager.
 	var errs []error
 	if staleOwner == "" { // otherwise the volumes are deleted with the earlier cluster
 		errs = append(errs, c.volumes.ApplyRetention(ctx, v))
+		result.RetentionFailed = errs[0] != nil
 	}
 	switch {
 	case v.Object.DeletionTimestamp != nil:
@@ -209,6 +210,7 @@ func (c *Controller) ensurePDPolled(k types.NamespacedName, v *observed.Cluster,
 		ReadyMembers:   int(v.PD.ReadyReplicas() + v.Store.ReadyReplicas()),
 		HeartbeatLimit: v.HeartbeatLimit(),
 		WantCells:      hasNonReportingStore(v),
+		WantKeys:       c.prober != nil,
 	})
 }
 
@@ -224,11 +226,7 @@ func (c *Controller) ensureProxiesProbed(k types.NamespacedName, v *observed.Clu
 		}
 	}
 	if v.PDState != nil {
-		for _, cell := range v.PDState.Cells {
-			if len(cell.Start) > 0 {
-				t.Keys = append(t.Keys, cell.Start)
-			}
-		}
+		t.Keys = v.PDState.CellKeys()
 	}
 	c.prober.Ensure(k.String(), t)
 }

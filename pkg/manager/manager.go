@@ -53,6 +53,9 @@ type Result struct {
 	// SpecApplied means that all managers acted on the current spec and all their writes succeeded. Only the
 	// controller sets it.
 	SpecApplied bool
+	// RetentionFailed means that a claim or a volume may still be deleted although the spec keeps it. Only the
+	// controller sets it.
+	RetentionFailed bool
 }
 
 // Cause is a reason from the API's list and a message.

@@ -69,6 +69,8 @@ func repairObstacle(c *observed.Cluster, s *observed.MemberSet, m *observed.Memb
 			return "still reports to PD, so it restarts once all other stores serve"
 		case m.Store == nil:
 			return "" // it holds no data
+		case c.NoStoreReports() && observed.HasLostReadiness(m.Pod):
+			return "may still serve requests, and could not start again while no store reaches PD"
 		}
 	}
 	if last := unprovenPod(c, s); last != "" {
@@ -87,8 +89,8 @@ func unprovenPod(c *observed.Cluster, s *observed.MemberSet) string {
 		if observed.IsPodReady(m.Pod) || observed.HasLostReadiness(m.Pod) || m.Pod.DeletionTimestamp == nil && m.HasOldSpec {
 			continue
 		}
-		// Without a quorum no PD is ready, whatever its spec, and the next restart may bring the quorum back.
-		if s.Component == naming.PD && c.PDUnavailable() != "" && !observed.IsRecovering(m.Pod, c.Now) {
+		// Without a quorum a PD can only run, whatever its spec. The next restart may bring the quorum back.
+		if s.Component == naming.PD && c.PDUnavailable() != "" && !observed.IsRecovering(m.Pod, c.Now) && !observed.StartedAt(m.Pod).IsZero() {
 			continue
 		}
 		return m.Name

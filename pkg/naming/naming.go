@@ -181,15 +181,18 @@ func Claim(cluster string, c Component, ordinal int32) string {
 	return DataVolume + "-" + Pod(cluster, c, ordinal)
 }
 
+// MaxMembers bounds the PDs or the stores of a cluster. It is enough for a thousand stores and their spares.
+const MaxMembers = 2048
+
 // Ordinal returns the ordinal at the end of the name of a pod or claim. ok is false if there is none, or if
-// it is too high for a cluster of a thousand stores and their spares.
+// it is not below MaxMembers.
 func Ordinal(name string) (ordinal int32, ok bool) {
 	i := strings.LastIndexByte(name, '-')
 	if i < 0 {
 		return 0, false
 	}
-	n, err := strconv.ParseUint(name[i+1:], 10, 11)
-	if err != nil || strconv.FormatUint(n, 10) != name[i+1:] {
+	n, err := strconv.ParseUint(name[i+1:], 10, 32)
+	if err != nil || n >= MaxMembers || strconv.FormatUint(n, 10) != name[i+1:] {
 		return 0, false
 	}
 	return int32(n), true

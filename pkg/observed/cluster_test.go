@@ -131,6 +131,13 @@ func TestKnownReplicas(t *testing.T) {
 	assert.EqualValues(t, 6, new(f.Observe(c, nil).Store).KnownReplicas())
 }
 
+func TestWantedMembersAreBounded(t *testing.T) {
+	c := Cluster("demo", Bootstrapped)
+	stores := SettledFakes(c).Observe(c, nil).Store
+	stores.StatefulSet.Spec.Replicas = new(int32(100_000))
+	assert.Equal(t, naming.MaxMembers, len(stores.Wanted()))
+}
+
 func TestStoresUnknown(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
 	tests := map[string]struct {

@@ -32,6 +32,9 @@ func (c *Cluster) firstProblem(checkCells func() string) string {
 	if why := c.StoresUnknown(); why != "" {
 		return why
 	}
+	if c.NoStoreReports() { // also the reason why a restarted store is not ready
+		return "no store reports to PD"
+	}
 	return cmp.Or(c.podsUnhealthy(&c.PD), c.podsUnhealthy(&c.Store), c.membersUnhealthy(), c.registeredStoresUnhealthy(), checkCells())
 }
 

@@ -121,7 +121,8 @@ func (s *MemberSet) Replicas() int32 {
 	if s.StatefulSet == nil || s.StatefulSet.Spec.Replicas == nil {
 		return 0
 	}
-	return replicasOf(s.StatefulSet, *s.StatefulSet.Spec.Replicas)
+	// A tenant can scale the StatefulSet to any number, and each member costs memory.
+	return min(replicasOf(s.StatefulSet, *s.StatefulSet.Spec.Replicas), naming.MaxMembers)
 }
 
 // HasDesiredPodCount reports whether there are as many pods as the StatefulSet asks for, ready or not.

@@ -18,8 +18,10 @@ const (
 	maxElementBytes = 1 << 20  // for each list element
 	maxStores       = 10_000   // including tombstones
 	maxCells        = 50_000
-	maxPeers        = 20 // per cell
-	maxLabels       = 20 // per store
+	maxPeers        = 20   // per cell
+	maxLabels       = 20   // per store
+	maxStoreText    = 1024 // bytes in the addresses and labels of a store
+	maxKeyBytes     = 128  // of the keys that bound a cell; the rest is cut off
 )
 
 // tooLongError is the error for an answer, or a part of one, that exceeds this many bytes.

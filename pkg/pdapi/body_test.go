@@ -57,4 +57,11 @@ func TestLargeClusterFits(t *testing.T) {
 	got, err := newCannedClient(200, `{"code":0,"error":"","value":[`+strings.TrimSuffix(cells.String(), ",")+`]}`).Cells(context.Background())
 	require.NoError(t, err)
 	assert.Len(t, got, 10_000)
+	assert.Len(t, got[0].Start, maxKeyBytes)
+}
+
+func TestTextOfStoresIsBounded(t *testing.T) {
+	store := `{"meta":{"id":1,"state":0,"lables":[{"key":"zone","value":"` + strings.Repeat("x", 2000) + `"}]}}`
+	_, err := newCannedClient(200, listAnswer(1, store)).Stores(t.Context())
+	assert.ErrorContains(t, err, "labels of store 1 are longer than 1024 bytes")
 }

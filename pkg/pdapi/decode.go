@@ -262,11 +262,16 @@ func toStore(w *wireStore, a answer) (Store, error) {
 		ID: w.Meta.ID, Address: w.Meta.Address, ClientAddress: w.Meta.ClientAddress,
 		State: *w.Meta.State, LastHeartbeat: unixTime(w.Status.LastHeartbeatTS), ObservedAt: a.date,
 	}
+	text := len(s.Address) + len(s.ClientAddress)
 	if len(w.Meta.Labels) > 0 {
 		s.Labels = make(map[string]string, len(w.Meta.Labels))
 		for _, l := range w.Meta.Labels {
 			s.Labels[l.Key] = l.Value
+			text += len(l.Key) + len(l.Value)
 		}
+	}
+	if text > maxStoreText {
+		return Store{}, fmt.Errorf("the addresses and labels of store %d are longer than %d bytes", s.ID, maxStoreText)
 	}
 	if s.LastHeartbeat.IsZero() {
 		return s, nil // the statistics are not from this leader
@@ -296,7 +301,7 @@ func toCell(w *wireCell, _ answer) (Cell, error) {
 	case max(len(m.Peers), len(w.PendingPeers), len(w.DownPeers)) > maxPeers:
 		return Cell{}, fmt.Errorf("cell %d has more than %d peers", m.ID, maxPeers)
 	}
-	c := Cell{ID: m.ID, Start: m.Start, End: m.End, ConfVer: m.Epoch.ConfVer, CellVer: m.Epoch.CellVer,
+	c := Cell{ID: m.ID, Start: shortKey(m.Start), End: shortKey(m.End), ConfVer: m.Epoch.ConfVer, CellVer: m.Epoch.CellVer,
 		Peers: toPeers(m.Peers), PendingPeers: toPeers(w.PendingPeers)}
 	if l := w.Leader; l != nil && l.ID != 0 {
 		c.Leader = &Peer{ID: l.ID, StoreID: l.StoreID}
@@ -306,6 +311,8 @@ func toCell(w *wireCell, _ answer) (Cell, error) {
 	}
 	return c, nil
 }
+
+func shortKey(key []byte) []byte { return slices.Clone(key[:min(len(key), maxKeyBytes)]) }
 
 func toPeers(w []wirePeer) []Peer {
 	if len(w) == 0 {

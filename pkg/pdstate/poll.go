@@ -74,7 +74,7 @@ func queryPD(ctx context.Context, client pdapi.Client, t Target, last *Snapshot,
 		if last != nil && last.System.AlreadyBootstrapped {
 			return s, fmt.Errorf("PD at %s says that the cluster is not bootstrapped, though it was: %w", endpoint, pdapi.ErrUnknown)
 		}
-	} else if err := s.queryStores(ctx, client, t); err != nil {
+	} else if err := s.queryStores(ctx, client, t, last); err != nil {
 		return s, err
 	}
 	s.LeaderSince = leaderSince(last, s)
@@ -83,17 +83,36 @@ func queryPD(ctx context.Context, client pdapi.Client, t Target, last *Snapshot,
 	return s, nil
 }
 
-func (s *Snapshot) queryStores(ctx context.Context, client pdapi.Client, t Target) (err error) {
+func (s *Snapshot) queryStores(ctx context.Context, client pdapi.Client, t Target, last *Snapshot) (err error) {
 	if s.Stores, err = client.Stores(ctx); err != nil {
 		return err
 	}
-	if t.Busy || t.WantCells {
+	if last != nil {
+		s.cellKeys = last.cellKeys
+	}
+	// Cells split but never merge, so their keys change only with their number.
+	lacksKeys := t.WantKeys && len(s.cellKeys) != s.System.CellCount
+	if t.Busy || t.WantCells || lacksKeys {
 		if s.Cells, err = client.Cells(ctx); err != nil {
 			return err
 		}
 		s.CellsAt = s.At
 	}
+	if lacksKeys {
+		s.cellKeys = firstKeys(s.Cells)
+	}
 	return nil
+}
+
+// firstKeys returns the lowest non-empty key of each cell.
+func firstKeys(cells []pdapi.Cell) [][]byte {
+	keys := make([][]byte, len(cells))
+	for i := range cells {
+		if keys[i] = cells[i].Start; len(keys[i]) == 0 {
+			keys[i] = []byte{0}
+		}
+	}
+	return keys
 }
 
 // registrationTimes returns since when PD has listed each store, keeping the times that the last snapshot

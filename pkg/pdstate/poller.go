@@ -29,6 +29,8 @@ type Target struct {
 	Busy bool
 	// WantCells includes the cells of an idle cluster too.
 	WantCells bool
+	// WantKeys keeps Snapshot.CellKeys up to date. That costs a request whenever cells have split.
+	WantKeys bool
 	// ReadyMembers is the number of ready members. A change of it triggers a poll, since PD probably has
 	// news.
 	ReadyMembers int
@@ -38,7 +40,8 @@ type Target struct {
 }
 
 func (t *Target) equal(o *Target) bool {
-	return t.Busy == o.Busy && t.WantCells == o.WantCells && t.ReadyMembers == o.ReadyMembers && t.HeartbeatLimit == o.HeartbeatLimit && t.Identity == o.Identity && slices.Equal(t.Endpoints, o.Endpoints)
+	return t.Busy == o.Busy && t.WantCells == o.WantCells && t.WantKeys == o.WantKeys && t.ReadyMembers == o.ReadyMembers &&
+		t.HeartbeatLimit == o.HeartbeatLimit && t.Identity == o.Identity && slices.Equal(t.Endpoints, o.Endpoints)
 }
 
 // Options of a Poller.

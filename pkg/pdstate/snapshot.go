@@ -38,6 +38,8 @@ type Snapshot struct {
 	// Cells are sorted by ID. If this poll did not ask for them, Cells is nil and CellsAt is zero.
 	Cells   []pdapi.Cell
 	CellsAt time.Time
+	// cellKeys is not exported, so that no report contains keys of the users.
+	cellKeys [][]byte
 	// LastCopy is when a store may last have been receiving a replica. Polls that do not ask for the cells, or fail, may
 	// miss a copy.
 	LastCopy time.Time
@@ -88,6 +90,9 @@ func (s *Snapshot) Freshness(store *pdapi.Store) Freshness {
 	}
 	return Stale
 }
+
+// CellKeys returns a key of each cell, if Target.WantKeys is set.
+func (s *Snapshot) CellKeys() [][]byte { return s.cellKeys }
 
 // Store returns a store by ID, or nil if PD does not list it.
 func (s *Snapshot) Store(id uint64) *pdapi.Store {

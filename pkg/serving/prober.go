@@ -58,8 +58,6 @@ type cluster struct {
 const (
 	// probeInterval is the time between two probes of a cluster.
 	probeInterval = 5 * time.Second
-	// maxConcurrentProbes limits how many probes run at once.
-	maxConcurrentProbes = 16
 	// probeTimeout is how long a proxy may take to answer a probe.
 	probeTimeout = 3 * time.Second
 	// keysPerProbe limits how many cells one probe covers. The next probes cover the others.
@@ -107,24 +105,15 @@ func (p *Prober) Get(key string) *State {
 	return nil
 }
 
-// Run probes all clusters until ctx ends.
+// Run probes all clusters until ctx ends. Each cluster has one probe at a time, and waits for no other cluster.
 func (p *Prober) Run(ctx context.Context) {
 	ticker := p.options.Clock.NewTicker(probeInterval)
 	defer ticker.Stop()
-	workers := make(chan struct{}, maxConcurrentProbes)
 	var running sync.WaitGroup
 	defer running.Wait()
 	for {
 		for _, key := range p.clustersToProbe() {
-			select {
-			case workers <- struct{}{}:
-			case <-ctx.Done():
-				return
-			}
-			running.Go(func() {
-				defer func() { <-workers }()
-				p.probe(ctx, key)
-			})
+			running.Go(func() { p.probe(ctx, key) })
 		}
 		select {
 		case <-ctx.Done():
@@ -143,7 +132,6 @@ func (p *Prober) clustersToProbe() []string {
 			keys = append(keys, key)
 		}
 	}
-	slices.Sort(keys)
 	return keys
 }
 
@@ -157,9 +145,8 @@ func (p *Prober) probe(ctx context.Context, key string) {
 		return
 	}
 	c.probing = true
-	c.turn++
 	proxies, keys := c.target.Proxies, keysForTurn(c.target.Keys, c.turn)
-	first := c.turn % len(proxies)
+	first := (c.turn + c.failures*proxiesPerProbe) % len(proxies)
 	p.mu.Unlock()
 
 	var err error
@@ -199,6 +186,7 @@ func keysForTurn(keys [][]byte, turn int) [][]byte {
 func (c *cluster) recordResult(err error) bool {
 	if err == nil {
 		c.failures = 0
+		c.turn++ // keys without an answer are read again
 		if c.state == nil || !c.state.Serves {
 			c.state = &State{Serves: true}
 			return true

@@ -31,7 +31,7 @@ func (w *fakeProxies) readKeys(_ context.Context, proxy string, keys [][]byte) e
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.requests = append(w.requests, fmt.Sprintf("%s %s", proxy, keys[0]))
-	if w.down[proxy] {
+	if w.down[proxy] || w.down[string(keys[0])] {
 		return errors.New(proxy + " does not answer")
 	}
 	return nil
@@ -91,6 +91,37 @@ func TestProberState(t *testing.T) {
 		w.requests = nil
 		assert.Nil(t, pass(time.Minute))
 		assert.Empty(t, w.requests, "a cluster that is left alone")
+	})
+}
+
+func TestOneSilentCellOfMany(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, w := startProber(t)
+		target := Target{Proxies: []string{"a"}}
+		for i := range 4 * keysPerProbe {
+			target.Keys = append(target.Keys, fmt.Append(nil, i))
+		}
+		w.setDown(fmt.Sprint(2 * keysPerProbe))
+		p.Ensure("ns/demo", target)
+		time.Sleep(time.Minute)
+		assert.False(t, p.Get("ns/demo").Serves)
+	})
+}
+
+func TestSilentClustersDelayNoOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := New(Options{ReadKeys: func(ctx context.Context, _ string, _ [][]byte) error {
+			<-ctx.Done()
+			return ctx.Err()
+		}})
+		for i := range 200 {
+			p.Ensure(fmt.Sprint(i), Target{Proxies: []string{"a"}})
+		}
+		go p.Run(t.Context())
+		time.Sleep(failureThreshold * probeInterval)
+		for i := range 200 {
+			require.NotNil(t, p.Get(fmt.Sprint(i)), "the state of cluster %d", i)
+		}
 	})
 }
 

@@ -4560,6 +4560,10 @@ spec:
                     description: Leader is the pod of the PD leader. Empty if the
                       leader is unknown.
                     type: string
+                  leaderSince:
+                    description: LeaderSince is when the operator first saw this leader.
+                    format: date-time
+                    type: string
                   members:
                     additionalProperties:
                       description: PDMember is a member of PD's etcd.

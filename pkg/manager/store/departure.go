@@ -85,6 +85,9 @@ func (d *departure) begin(c *observed.Cluster, m *observed.Member, when *manager
 
 // drainStep returns the next step for a store that PD drains.
 func (d *departure) drainStep(c *observed.Cluster, m *observed.Member) *manager.Step {
+	if why := c.StoresUnknown(); why != "" {
+		return d.storeStep(m, drain, "").BlockedBy(why)
+	}
 	if up, replicas := len(c.UpStores()), c.PDState.System.MaxReplicas; up < replicas {
 		return d.storeStep(m, drain, ": PD moves its cells away once %d stores are up; %d are up now", replicas, up)
 	}

@@ -166,7 +166,7 @@ func TestDecideFailover(t *testing.T) {
 			if test.spec != nil {
 				test.spec(c)
 			}
-			step := decide("RecreateStore KeepReturnedStore BuryLostStore MarkLostStore AddSpareStore", f.Observe(c, state))
+			step := decide("RecreateStore KeepReturnedStore TombstoneLostStore MarkLostStore AddSpareStore", f.Observe(c, state))
 			if test.do == "" {
 				assert.Nil(t, step)
 				return

@@ -8,6 +8,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
+	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
 )
 
@@ -26,7 +27,7 @@ func DecideReplicas(c *observed.Cluster) (replicas int32, wait manager.Cause) {
 		}
 		// Stores that still have a volume start first, for example after the cluster was deleted and recreated. This
 		// holds even for stores that are to be removed later: their data may be all that is left of a cell.
-		want = max(want, c.Store.KnownReplicas())
+		want = max(want, replicasWithData(c))
 		if blocked := manager.FirstBlockedOrdinal(&c.Store, have, want); blocked < want {
 			return blocked, manager.Cause{Reason: v1alpha1.ReasonWaitingForVolume,
 				Message: fmt.Sprintf("waiting to add stores: volume claim %s of a removed store must be deleted first", c.Store.Member(blocked).Claim.Name)}
@@ -39,6 +40,17 @@ func DecideReplicas(c *observed.Cluster) (replicas int32, wait manager.Cause) {
 	default:
 		return max(have, 1), manager.Cause{Reason: v1alpha1.ReasonWaitingForBootstrap, Message: "waiting for the first store to create the first cells"}
 	}
+}
+
+// replicasWithData returns the number of replicas that starts all stores with data. A claim with a fitting name proves
+// nothing, unless PD or the claim's label names a store.
+func replicasWithData(c *observed.Cluster) (n int32) {
+	for _, m := range c.Store.WithClaims() {
+		if !m.IsRetired() && (m.Store != nil || m.Claim.Labels[naming.LabelStoreID] != "") {
+			n = m.Ordinal + 1
+		}
+	}
+	return n
 }
 
 // replicasToRecreate returns the number of stores for a StatefulSet that was deleted. It includes a store

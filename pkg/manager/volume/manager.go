@@ -56,11 +56,8 @@ func (m *Manager) ApplyRetention(ctx context.Context, c *observed.Cluster) error
 	var errs []error
 	for _, set := range []*observed.MemberSet{&c.PD, &c.Store} {
 		for _, member := range set.WithClaims() {
-			if member.ClaimTerminating() {
-				continue
-			}
 			claim := member.Claim
-			if metadata, change := DecideMetadata(c.Object, claim); change {
+			if metadata, change := DecideMetadata(c.Object, claim); change && !member.ClaimTerminating() {
 				errs = append(errs, m.controls.Claims.PatchMetadata(ctx, claim, metadata))
 			}
 			if volume := c.Volumes[claim.Spec.VolumeName]; ShouldSetReclaimPolicy(c.Object, claim, volume) {
@@ -200,6 +197,9 @@ func DecideOwners(c *v1alpha1.CellCluster, claim *corev1.PersistentVolumeClaim) 
 func ShouldSetReclaimPolicy(c *v1alpha1.CellCluster, claim *corev1.PersistentVolumeClaim, volume *corev1.PersistentVolume) bool {
 	if volume == nil || volume.Spec.ClaimRef == nil || volume.Spec.ClaimRef.UID != claim.UID {
 		return false
+	}
+	if claim.DeletionTimestamp != nil && c.Spec.PVReclaimPolicy != corev1.PersistentVolumeReclaimRetain {
+		return false // somebody may have just rescued the volume by hand
 	}
 	return volume.Spec.PersistentVolumeReclaimPolicy != c.Spec.PVReclaimPolicy
 }

@@ -157,6 +157,10 @@ type PDStatus struct {
 	// +optional
 	Leader string `json:"leader,omitempty"`
 
+	// LeaderSince is when the operator first saw this leader.
+	// +optional
+	LeaderSince *metav1.Time `json:"leaderSince,omitempty"`
+
 	// Members lists the members of PD's etcd by pod name.
 	// +optional
 	Members map[string]PDMember `json:"members,omitempty"`

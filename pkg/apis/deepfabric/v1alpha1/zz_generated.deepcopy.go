@@ -628,6 +628,10 @@ func (in *PDSpec) DeepCopy() *PDSpec {
 func (in *PDStatus) DeepCopyInto(out *PDStatus) {
 	*out = *in
 	out.ComponentStatus = in.ComponentStatus
+	if in.LeaderSince != nil {
+		in, out := &in.LeaderSince, &out.LeaderSince
+		*out = (*in).DeepCopy()
+	}
 	if in.Members != nil {
 		in, out := &in.Members, &out.Members
 		*out = make(map[string]PDMember, len(*in))

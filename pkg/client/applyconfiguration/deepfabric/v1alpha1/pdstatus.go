@@ -7,6 +7,7 @@ package v1alpha1
 
 import (
 	deepfabricv1alpha1 "github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
+	v1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // PDStatusApplyConfiguration represents a declarative configuration of the PDStatus type for use
@@ -20,6 +21,8 @@ type PDStatusApplyConfiguration struct {
 	Storage *string `json:"storage,omitempty"`
 	// Leader is the pod of the PD leader. Empty if the leader is unknown.
 	Leader *string `json:"leader,omitempty"`
+	// LeaderSince is when the operator first saw this leader.
+	LeaderSince *v1.Time `json:"leaderSince,omitempty"`
 	// Members lists the members of PD's etcd by pod name.
 	Members map[string]PDMemberApplyConfiguration `json:"members,omitempty"`
 	// FailureMembers lists the members that failed and are being replaced, by pod name.
@@ -93,6 +96,14 @@ func (b *PDStatusApplyConfiguration) WithStorage(value string) *PDStatusApplyCon
 // If called multiple times, the Leader field is set to the value of the last call.
 func (b *PDStatusApplyConfiguration) WithLeader(value string) *PDStatusApplyConfiguration {
 	b.Leader = &value
+	return b
+}
+
+// WithLeaderSince sets the LeaderSince field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the LeaderSince field is set to the value of the last call.
+func (b *PDStatusApplyConfiguration) WithLeaderSince(value v1.Time) *PDStatusApplyConfiguration {
+	b.LeaderSince = &value
 	return b
 }
 
