@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
+	"github.com/deepfabric/elasticell-operator/pkg/sim"
 )
 
 // runAtRest runs a test on a ready, idle cluster.
@@ -55,7 +56,8 @@ func TestStoresAreCutOffFromPD(t *testing.T) {
 		assert.EqualValues(t, 3, *r.statefulSet(naming.Store).Spec.Replicas, "no spare, which could not start either")
 		assert.Contains(t, r.Cluster().Status.Message, "none of the 3 stores reports to PD")
 
-		// A new spec must not stop a store either, as the store could not start again.
+		// A new spec must not stop a store either, even if its probe fails, as the store could not start again.
+		r.World.IsStarved = func(p *corev1.Pod) bool { return p.Spec.Containers[0].Image == "store:1" }
 		r.EditSpec(func(s *spec) { s.Store.Image = "store:2" })
 		r.advance(10 * 60)
 		assert.Equal(t, 3, r.countRunning(naming.Store))
@@ -105,4 +107,63 @@ func TestStarvedMembersGetMoreCPU(t *testing.T) {
 			})
 		})
 	}
+}
+
+// PDs have starved for long, and the new spec has a mistyped image. Only one PD may be lost to that image.
+func TestStarvedPDsGetABadImage(t *testing.T) {
+	runAtRest(t, &Workload{Name: "starved"}, func(r *Run) {
+		r.World.IsStarved = func(p *corev1.Pod) bool { return p.Labels[naming.LabelComponent] == string(naming.PD) }
+		for _, m := range r.World.PD.MemberInfos() {
+			r.World.PD.Wedge(m.Name)
+		}
+		r.advance(400)
+		r.EditSpec(func(s *spec) { s.PD.Image = sim.MissingImagePrefix + "pd" })
+		r.advance(600)
+		assert.Equal(t, 2, r.countRunning(naming.PD), "running PDs after %v", r.deletions())
+	})
+}
+
+// falseAlarms make a working cluster look broken. Each function begins an alarm, and returns what ends the alarm.
+var falseAlarms = []struct {
+	name  string
+	begin func(*Run) (end func())
+}{
+	{"probes fail", func(r *Run) func() {
+		r.World.IsStarved = func(*corev1.Pod) bool { return true }
+		return func() { r.World.IsStarved = nil }
+	}},
+	{"stores lose PD", func(r *Run) func() {
+		r.World.PDIsolated = true
+		return func() { r.World.PDIsolated = false }
+	}},
+	{"a stray pod appears", func(r *Run) func() {
+		r.createStrayPod()
+		return func() { deleteObject[corev1.Pod](r, strayPod, nil) }
+	}},
+	{"an address is reused", (*Run).reusePDAddress},
+}
+
+// A false alarm begins at each write, and lasts longer than the shortened periods of a failover.
+func TestFalseAlarms(t *testing.T) {
+	const seconds = 90
+	forEachWorkload(t, func(t *testing.T, w *Workload) {
+		c := newCampaign(t, "false alarms", w, 81)
+		c.fullShare, c.mayDiffer = 5, true
+		for _, x := range c.undisturbed.Writes {
+			for _, alarm := range falseAlarms {
+				end, endsAt := func() {}, -1
+				f := manualChangeAt(x.N, manualChange{name: alarm.name, stopsMembers: true, do: func(r *Run) {
+					end, endsAt = alarm.begin(r), r.Seconds+seconds
+				}})
+				begin := f.EachSecond
+				f.Lift = func(*Run) { end() }
+				f.EachSecond = func(r *Run) {
+					begin(r)
+					atSecond(endsAt, f.Lift)(r)
+				}
+				c.try(f)
+			}
+		}
+		c.logSummary()
+	})
 }

@@ -62,13 +62,36 @@ func TestStrayPodDuringReplacement(t *testing.T) {
 // A PD of another cluster receives the address of a PD that is still a member.
 func TestPodAddressIsReused(t *testing.T) {
 	runAndRecover(t, "address given away", func(r *Run) {
-		other := pdtest.New(pdtest.Config{ClusterID: 0xb, Members: []string{"demo-pd-0"}, Now: time.Now})
-		ip := sim.Read[corev1.Pod](r.API, sim.Namespace, "demo-pd-0").Status.PodIP
-		r.World.OverrideHandler(ip, other.Handler("demo-pd-0"))
+		defer r.reusePDAddress()()
 		r.advance(240)
+	})
+}
+
+// reusePDAddress lets a PD of another cluster answer at the address of the first PD. The returned function ends that,
+// and checks that the operator wrote nothing to the other PD.
+func (r *Run) reusePDAddress() (end func()) {
+	p := sim.Read[corev1.Pod](r.API, sim.Namespace, "demo-pd-0")
+	if p == nil {
+		return func() {}
+	}
+	other := pdtest.New(pdtest.Config{ClusterID: 0xb, Members: []string{p.Name}, Now: time.Now})
+	r.World.OverrideHandler(p.Status.PodIP, other.Handler(p.Name))
+	return func() {
 		for _, call := range other.Calls() {
 			assert.Equal(r.T, "GET", call.Method, "%v", call)
 		}
-		r.World.OverrideHandler(ip, nil)
+		r.World.OverrideHandler(p.Status.PodIP, nil)
+	}
+}
+
+const strayPod = "x-1"
+
+// createStrayPod creates a tenant's pod with the labels of a store.
+func (r *Run) createStrayPod() {
+	labels := naming.SelectorLabels(sim.Cluster, naming.Store)
+	labels[naming.LabelManagedBy] = naming.ManagedBy
+	r.API.Create(&corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Namespace: sim.Namespace, Name: strayPod, Labels: labels},
+		Spec:       corev1.PodSpec{NodeSelector: map[string]string{"tenant": "x"}, Containers: []corev1.Container{{Name: "x"}}},
 	})
 }

@@ -27,7 +27,7 @@ func (r *Run) checkWrite(w Write) {
 			r.reportViolation("%s without a UID", w)
 		}
 	}
-	if w.To == toKubernetes && w.Resource != "cellclusters/status" && r.pausedFor > 10 && !r.seesOldView && r.Cluster() != nil && r.Cluster().Spec.Paused {
+	if w.To == toKubernetes && !w.isOfStatus() && r.pausedFor > 10 && !r.seesOldView && r.Cluster() != nil && r.Cluster().Spec.Paused {
 		r.reportViolation("%s while the cluster is paused", w)
 	}
 	r.checkWindow(w)

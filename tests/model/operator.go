@@ -134,9 +134,7 @@ func (o *operator) interceptPD(next http.Handler) http.Handler {
 		if rec := o.run.recorder; rec != nil {
 			serve = rec.InterceptPD(next)
 		}
-		if f := o.run.activeFault().PD; f != nil {
-			serve = f(o.run, serve)
-		}
+		serve = o.run.withPDFault(serve)
 		w, writes := parsePDWrite(q)
 		if !writes {
 			serve.ServeHTTP(out, q)
@@ -161,6 +159,17 @@ func (o *operator) interceptPD(next http.Handler) http.Handler {
 			panic(http.ErrAbortHandler)
 		}
 		replayAnswer(out, held)
+	})
+}
+
+// withPDFault lets the current fault disturb the requests to PD.
+func (r *Run) withPDFault(pd http.Handler) http.Handler {
+	return http.HandlerFunc(func(out http.ResponseWriter, q *http.Request) {
+		serve := pd
+		if f := r.activeFault().PD; f != nil {
+			serve = f(r, pd)
+		}
+		serve.ServeHTTP(out, q)
 	})
 }
 

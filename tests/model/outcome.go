@@ -265,7 +265,7 @@ func appendStates[T any, P interface {
 func (o *Outcome) countObjectWrites() int {
 	n := 0
 	for _, w := range o.Writes {
-		if w.To == toKubernetes && w.Resource != "cellclusters/status" {
+		if w.To == toKubernetes && !w.isOfStatus() {
 			n++
 		}
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/deepfabric/elasticell-operator/pkg/capture"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
@@ -56,12 +57,10 @@ func comparePlan(t *testing.T, seed uint64, steps *atomic.Int64) (problem string
 		r := newRun(t, w)
 		r.op = r.startOperator()
 		defer func() { r.op.stop() }()
-		r.createCluster()
-		if !r.advanceUntil(startupLimit, r.IsReady) {
+		if !r.createSettledCluster() {
 			problem = "the cluster does not come up"
 			return
 		}
-		r.advance(12) // until the operator polls PD less often
 		r.armFault(Fault{Name: "none"})
 
 		c := r.capture()
@@ -88,12 +87,14 @@ func comparePlan(t *testing.T, seed uint64, steps *atomic.Int64) (problem string
 
 // capture captures the cluster as kubectl cell does.
 func (r *Run) capture() *capture.Capture {
-	c, err := capture.Read(context.Background(), capture.Clients{
-		Kube: r.API.OtherKube, Cells: r.API.OtherCells,
-		PD: func([]corev1.Pod) pdapi.Factory { return r.World.PDClients(nil) },
-	}, sim.Namespace, sim.Cluster)
+	c, err := capture.Read(context.Background(), capture.Clients{Kube: r.API.OtherKube, Cells: r.API.OtherCells}, sim.Namespace, sim.Cluster)
 	require.NoError(r.T, err)
 	c.Operator = &capture.Operator{LauncherImage: launcherImage, ClusterResources: true}
+	r.mu.Lock()
+	c.Cluster.ManagedFields = []metav1.ManagedFieldsEntry{{Subresource: "status", Time: &metav1.Time{Time: r.statusWrittenAt}}}
+	r.mu.Unlock()
+	require.NoError(r.T, c.AskPD(context.Background(), func([]corev1.Pod) pdapi.Factory { return r.World.PDClients(r.withPDFault) }))
+	c.Cluster.ManagedFields = nil
 	return c
 }
 

@@ -71,11 +71,7 @@ func TestChangeToRetainedClaims(t *testing.T) {
 				if !failed {
 					t.Error("nothing was written that could fail")
 				}
-				for _, v := range sim.ReadAll[corev1.PersistentVolume](r.API, "") {
-					if v.Spec.PersistentVolumeReclaimPolicy != corev1.PersistentVolumeReclaimRetain {
-						t.Errorf("volume %s would go with its claim", v.Name)
-					}
-				}
+				r.checkVolumesAreRetained()
 				r.API.Delete(r.Cluster(), metav1.DeleteOptions{})
 				r.advance(60)
 				if n := len(sim.ReadAll[corev1.PersistentVolumeClaim](r.API, sim.Namespace)); n != 6 {
@@ -83,6 +79,24 @@ func TestChangeToRetainedClaims(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// A user deletes a claim by mistake, and keeps its volume while the pod still holds the claim.
+func TestVolumeOfDeletedClaimIsRetained(t *testing.T) {
+	runAtRest(t, &Workload{Name: "retain", MaxSpares: 1, Spec: func(s *spec) { s.PVReclaimPolicy = corev1.PersistentVolumeReclaimDelete }}, func(r *Run) {
+		deleteObject[corev1.PersistentVolumeClaim](r, "data-demo-store-1", nil)
+		r.EditSpec(func(s *spec) { s.PVReclaimPolicy = corev1.PersistentVolumeReclaimRetain })
+		r.advance(1)
+		r.checkVolumesAreRetained()
+	})
+}
+
+func (r *Run) checkVolumesAreRetained() {
+	for _, v := range sim.ReadAll[corev1.PersistentVolume](r.API, "") {
+		if v.Spec.PersistentVolumeReclaimPolicy != corev1.PersistentVolumeReclaimRetain {
+			r.T.Errorf("volume %s would go with its claim", v.Name)
+		}
 	}
 }
 

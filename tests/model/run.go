@@ -54,6 +54,8 @@ type Run struct {
 	writes         []Write
 	recordedEvents []recordedEvent
 	violations     []string
+	// statusWrittenAt is what a real API server notes in the managed fields of the CellCluster.
+	statusWrittenAt time.Time
 	// missingSince holds the second in which each missing PD or store pod was first missed. stoppedByOperator
 	// holds the missing pods that the operator deleted.
 	missingSince      map[string]int
@@ -109,11 +111,9 @@ func (r *Run) execute(f Fault) *Outcome {
 		r.createCluster()
 	} else {
 		r.op = r.startOperator()
-		r.createCluster()
-		if !r.advanceUntil(startupLimit, r.IsReady) {
+		if !r.createSettledCluster() {
 			return r.newOutcome("the cluster does not come up")
 		}
-		r.advance(12) // until the operator polls PD less often
 		r.armFault(f)
 	}
 	r.Workload.Begin(r)
@@ -225,6 +225,9 @@ func (r *Run) restartOperator() {
 // judgeWrite records a write, checks the invariants, and returns the fault's verdict.
 func (r *Run) judgeWrite(o *operator, w *Write) Verdict {
 	r.mu.Lock()
+	if w.isOfStatus() {
+		r.statusWrittenAt = time.Now()
+	}
 	if !r.armed {
 		r.mu.Unlock()
 		r.checkWrite(*w)
@@ -264,6 +267,14 @@ func (r *Run) createCluster() {
 	}
 	r.maxRequestedStores = c.Spec.Store.Replicas
 	r.API.Create(c)
+}
+
+// createSettledCluster creates the CellCluster, and reports whether the cluster becomes ready.
+func (r *Run) createSettledCluster() bool {
+	r.createCluster()
+	ready := r.advanceUntil(startupLimit, r.IsReady)
+	r.advance(12) // until the operator polls PD less often
+	return ready
 }
 
 // Cluster returns the current CellCluster, or nil. The caller must not modify it.

@@ -50,6 +50,8 @@ func (w Write) isDestructive() bool {
 	return w.Verb == "delete" || w.Verb == sim.RemoveMember || w.Verb == sim.TombstoneStore || w.Verb == sim.DownStore
 }
 
+func (w Write) isOfStatus() bool { return w.Resource == "cellclusters/status" }
+
 // kind identifies similar writes in all runs.
 func (w Write) kind() string { return w.Verb + " " + w.Resource }
 
