@@ -158,7 +158,7 @@ func (g *Gateway) admitClient(conn net.Conn, isProbe bool) *session {
 	}
 	g.lastID++
 	now := time.Now()
-	s := &session{g: g, conn: conn, isProbe: isProbe, id: g.lastID, since: now, waitingSince: now, buffer: make([]byte, idleBufferSize), parser: parser{limit: int(g.MaxRequest)}}
+	s := &session{g: g, conn: newSocket(conn), isProbe: isProbe, id: g.lastID, since: now, waitingSince: now, buffer: make([]byte, idleBufferSize), parser: parser{limit: int(g.MaxRequest)}}
 	s.identity = g.initialIdentity()
 	g.sessions[s.id] = s
 	return s
@@ -222,7 +222,7 @@ func (g *Gateway) drainClients() {
 			g.mu.Lock()
 			defer g.mu.Unlock()
 			for _, s := range g.sessions {
-				_ = s.conn.Close()
+				_ = s.rawConn().Close()
 			}
 			return
 		}

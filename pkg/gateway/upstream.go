@@ -23,7 +23,7 @@ var (
 
 // upstream is a connection that handles one exchange at a time.
 type upstream struct {
-	*net.TCPConn
+	net.Conn
 	idleSince    time.Time // when it was last used
 	sent         uint64    // bytes sent in total, including the last request
 	lastSize     uint64    // bytes of the last request
@@ -97,9 +97,7 @@ func (p *pool) dial(deadline time.Time) (*upstream, error) {
 		dialer := net.Dialer{Deadline: deadline}
 		conn, err := dialer.DialContext(context.Background(), "tcp", p.addr)
 		if err == nil {
-			u := &upstream{TCPConn: conn.(*net.TCPConn)}
-			u.acknowledged = newAckCounter(u.TCPConn)
-			return u, nil
+			return &upstream{Conn: newSocket(conn), acknowledged: newAckCounter(conn.(*net.TCPConn))}, nil
 		}
 		if time.Until(deadline) < retryPause {
 			p.releaseSlot()
