@@ -12,14 +12,14 @@ import (
 
 // measurePipelines compares pipelines with single requests, through a gateway in front of the stand-in. The keys
 // of a pipeline are in several cells, which work at the same time.
-func measurePipelines(ctx context.Context, _ settings) ([]figure, error) {
+func measurePipelines(ctx context.Context, s settings) ([]figure, error) {
 	const cells, pipeline, budget = 8, 16, 4 // times as fast
 	dir, err := os.MkdirTemp("", "bench-pipelines-")
 	if err != nil {
 		return nil, fmt.Errorf("make a folder: %w", err)
 	}
 	defer os.RemoveAll(dir)
-	if err := buildMembers(ctx, dir); err != nil {
+	if err := buildMembers(ctx, s, dir); err != nil {
 		return nil, err
 	}
 	gateway, err := buildGateway(ctx, dir)

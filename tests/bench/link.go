@@ -26,13 +26,13 @@ const (
 
 // measureLink compares two clusters of the stand-in whose stores sync their logs. The members of one are
 // connected directly, those of the other through their launchers.
-func measureLink(ctx context.Context, _ settings) (_ []figure, err error) {
+func measureLink(ctx context.Context, s settings) (_ []figure, err error) {
 	dir, err := os.MkdirTemp("", "bench-link-")
 	if err != nil {
 		return nil, fmt.Errorf("make a folder: %w", err)
 	}
 	defer os.RemoveAll(dir)
-	if err := buildMembers(ctx, dir); err != nil {
+	if err := buildMembers(ctx, s, dir); err != nil {
 		return nil, err
 	}
 	clusters := []*members{

@@ -29,11 +29,12 @@ import (
 
 // settings are the values of the flags.
 type settings struct {
-	short    bool
-	only     string
-	write    bool
-	profiles string
-	operator string
+	short      bool
+	only       string
+	write      bool
+	profiles   string
+	operator   string
+	elasticell string
 }
 
 func main() {
@@ -43,6 +44,7 @@ func main() {
 	flag.BoolVar(&s.write, "write", false, "put the table into docs/performance.md")
 	flag.StringVar(&s.profiles, "profiles", "", "folder for CPU and heap profiles of the operator")
 	flag.StringVar(&s.operator, "operator", "", "the operator's program; empty builds it")
+	flag.StringVar(&s.elasticell, "elasticell", "", "absolute path of a folder with the programs pd, cell and proxy; empty builds those of the stand-in")
 	flag.Parse()
 	// The signal reaches the whole process group. The inner process cleans up.
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)

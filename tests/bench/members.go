@@ -7,8 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -24,6 +22,7 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/launch"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
 	"github.com/deepfabric/elasticell-operator/tests/internal/kube"
 	"github.com/deepfabric/elasticell-operator/tests/internal/play"
 )
@@ -40,14 +39,22 @@ type members struct {
 	logs    []string
 }
 
-// buildMembers builds the stand-in's programs and the launcher.
-func buildMembers(ctx context.Context, into string) error {
+// realPace lets the stand-in's stores look for work as often as those of Elasticell. The environment may override it.
+const realPace = "CELL_POLL_MS=10"
+
+// buildMembers builds the launcher, and the stand-in's programs unless the settings name others.
+func buildMembers(ctx context.Context, s settings, into string) error {
 	root, err := kube.RepositoryRoot()
 	if err != nil {
 		return err
 	}
 	for _, program := range []string{"pd", "cell", "proxy"} {
-		if err := kube.BuildProgram(ctx, filepath.Join(root, "tests", "elasticell"), "./cmd/"+program, filepath.Join(into, program)); err != nil {
+		if s.elasticell != "" {
+			err = os.Symlink(filepath.Join(s.elasticell, program), filepath.Join(into, program))
+		} else {
+			err = kube.BuildProgram(ctx, filepath.Join(root, "tests", "elasticell"), "./cmd/"+program, filepath.Join(into, program))
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -69,6 +76,7 @@ func (m *members) start(ctx context.Context) error {
 	c.Namespace, c.Name = "bench", m.bridge
 	c.Spec.PD.Replicas, c.Spec.Store.Replicas, c.Spec.Proxy.Replicas = 1, 3, new(int32(1))
 	c.Spec.Proxy.Gateway = &v1alpha1.GatewaySpec{Enabled: new(false)}
+	c.Spec.PD.Config = &v1alpha1.PDConfig{StorageThreshold: new(int32(99))} // all stores report the disk of this machine
 	v1alpha1.SetDefaults(c)
 	pd, err := desired.PDStatefulSet(c, 1, "launcher")
 	if err != nil {
@@ -90,28 +98,31 @@ func (m *members) start(ctx context.Context) error {
 		name := naming.Pod(c.Name, plan.Component, int32(max(i-1, 0)))
 		if plan.Component == naming.Proxy {
 			name = naming.Workload(c.Name, naming.Proxy) + "-x"
-			if err := m.awaitCells(ctx); err != nil { // a proxy exits if there are no cells
-				return err
-			}
 		}
 		if err := m.startMember(ctx, name, m.address(i), plan); err != nil {
 			return fmt.Errorf("start %s: %w", name, err)
+		}
+		// Stores that start together would each create the first cells, and a proxy exits without cells.
+		if err := m.awaitReplicas(ctx, min(i, 3)); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// awaitCells waits until PD knows cells.
-func (m *members) awaitCells(ctx context.Context) error {
-	url := fmt.Sprintf("http://%s:%d/pd/api/v1/cells", m.address(0), naming.PDClientPort)
-	return poll(ctx, 200*time.Millisecond, "cluster "+m.bridge+" has cells", func() (bool, error) {
-		response, err := http.Get(url)
-		if err != nil {
-			return false, nil
+// awaitReplicas waits until PD answers and each cell has a number of complete replicas.
+func (m *members) awaitReplicas(ctx context.Context, replicas int) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	pd := pdapi.NewFactory(pdapi.Options{})([]string{fmt.Sprintf("http://%s:%d", m.address(0), naming.PDClientPort)})
+	defer pd.Close()
+	incomplete := func(c pdapi.Cell) bool { return c.Leader == nil || len(c.Peers)-len(c.PendingPeers) < replicas }
+	return poll(ctx, 200*time.Millisecond, fmt.Sprintf("the cells of cluster %s have %d replicas", m.bridge, replicas), func() (bool, error) {
+		if _, err := pd.System(ctx); err != nil || replicas == 0 {
+			return err == nil, nil
 		}
-		defer response.Body.Close()
-		body, err := io.ReadAll(response.Body)
-		return err == nil && strings.Contains(string(body), `"leader"`), nil
+		cells, err := pd.Cells(ctx)
+		return err == nil && len(cells) > 0 && !slices.ContainsFunc(cells, incomplete), nil
 	})
 }
 
@@ -158,7 +169,7 @@ func (m *members) startMember(ctx context.Context, name, address string, plan la
 until ip addr add "$0/24" dev eth0 2>/dev/null; do sleep 0.05; done
 ip link set eth0 up && exec "$@"`
 	cmd := exec.CommandContext(ctx, "sh", append([]string{"-c", enter, address}, program...)...)
-	cmd.Env, cmd.Stdout, cmd.Stderr = slices.Concat(os.Environ(), m.env, env), log, log
+	cmd.Env, cmd.Stdout, cmd.Stderr = slices.Concat([]string{realPace}, os.Environ(), m.env, env), log, log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGTERM}
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = 20 * time.Second

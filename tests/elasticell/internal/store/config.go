@@ -40,6 +40,7 @@ type Config struct {
 
 // Switches are set by environment variables, which README.md lists.
 type Switches struct {
+	PollInterval        time.Duration // CELL_POLL_MS: how often an idle store looks for work; 0 means at once
 	SnapshotDelay       time.Duration // CELL_SNAPSHOT_DELAY_MS: how long a new replica stays without data
 	BootstrapDelay      time.Duration // CELL_BOOTSTRAP_DELAY_MS: the window for the bootstrap race
 	CrashOnPeerChange   float64       // CELL_CRASH_ON_PEER_CHANGE: probability that a leader dies during a change of peers
@@ -52,6 +53,7 @@ type Switches struct {
 // SwitchesFromEnv reads the switches.
 func SwitchesFromEnv() Switches {
 	s := Switches{
+		PollInterval:       envMillis("CELL_POLL_MS", 0),
 		SnapshotDelay:      envMillis("CELL_SNAPSHOT_DELAY_MS", time.Second),
 		BootstrapDelay:     envMillis("CELL_BOOTSTRAP_DELAY_MS", 200*time.Millisecond),
 		CrashOnPeerChange:  envFloat("CELL_CRASH_ON_PEER_CHANGE"),

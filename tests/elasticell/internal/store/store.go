@@ -143,6 +143,7 @@ func (s *Store) loop(ctx context.Context) {
 	defer beat.Stop()
 	for {
 		var requests []clientRequest
+		idle, since := len(s.events)+len(s.requests) == 0, time.Now()
 		select {
 		case <-ctx.Done():
 			return
@@ -158,6 +159,9 @@ func (s *Store) loop(ctx context.Context) {
 			e(time.Now())
 		case r := <-s.requests:
 			requests = append(requests, r)
+		}
+		if poll := s.cfg.Switches.PollInterval; poll > 0 && idle {
+			time.Sleep(poll - time.Since(since)%poll)
 		}
 		requests = s.drainQueues(requests)
 		now := time.Now()
