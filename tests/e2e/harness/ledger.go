@@ -83,7 +83,7 @@ func (c *Cluster) RunNodeLoss(t *testing.T, name, prefix string, nodes []string,
 	})
 	began := time.Now()
 	report, verdict := c.runWithLedgerAt(t, address, prefix, act)
-	row := proof.NewRow(name, time.Since(began), report, verdict)
+	row := proof.NewRow(name+", at a surviving proxy", time.Since(began), report, verdict)
 	row.Within = report.Longest <= NodeLossWaitLimit
 	require.NoError(t, proof.AppendRow(row))
 	assert.LessOrEqual(t, report.Longest, NodeLossWaitLimit, "the longest wait after a node was lost; %s", report)

@@ -46,8 +46,8 @@ func Tables(rows []Row) string {
 		}
 		b.WriteString("\n")
 	}
-	table("What the operator does on purpose; the bars are 0 lost or swapped, no wait above 1 s, 0 failed attempts.", true)
-	table("What befalls a cluster; the bar is 0 lost or swapped.", false)
+	table("Planned work. The limits are 0 lost or swapped, no wait above 1 s, and 0 failed attempts.", true)
+	table("Failures. The limit is 0 lost or swapped. Clients of a surviving proxy may wait 5 s.", false)
 	return b.String()
 }
 
@@ -57,7 +57,7 @@ func (r Row) tableLine() string {
 }
 
 func (r Row) verdict() string {
-	if r.Lost+r.Inconsistent+r.Swapped > 0 || r.Planned && !r.Within {
+	if r.Lost+r.Inconsistent+r.Swapped > 0 || !r.Within {
 		return "**missed**"
 	}
 	return "met"

@@ -25,7 +25,7 @@ func Enabled() bool { return os.Getenv(FileVariable) != "" }
 // Row is the result of one scenario under load.
 type Row struct {
 	Name string `json:"name"`
-	// Planned marks a planned change, which has limits. Within reports whether it kept them.
+	// Planned marks a planned change. Within reports whether the waits and failed attempts kept their limits, if any.
 	Planned bool `json:"planned"`
 	Within  bool `json:"within"`
 
@@ -47,7 +47,7 @@ type Row struct {
 // NewRow returns the row for the results of a ledger. took is the duration of the scenario.
 func NewRow(name string, took time.Duration, r ledger.Report, v ledger.Verdict) Row {
 	return Row{
-		Name: name, Load: loadAverage(), Seconds: took.Seconds(), Writes: r.Writes, Reads: r.Reads, Keys: v.Keys, LongestWait: r.Longest.Seconds(),
+		Name: name, Within: true, Load: loadAverage(), Seconds: took.Seconds(), Writes: r.Writes, Reads: r.Reads, Keys: v.Keys, LongestWait: r.Longest.Seconds(),
 		Failed: len(r.Failed), GaveUp: r.GaveUp, Lost: len(v.Lost), Inconsistent: len(v.Inconsistent), Swapped: len(v.Swapped),
 	}
 }

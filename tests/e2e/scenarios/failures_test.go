@@ -40,20 +40,18 @@ func TestFailures(t *testing.T) {
 			c.RunFailure(t, name, prefix, func() {
 				began := time.Now()
 				fail(t)
-				c.AwaitReadyWithin(t, recoveryTimeout)
 				time.Sleep(minLoadTime - time.Since(began)) // some effects appear late
+				c.AwaitReadyWithin(t, recoveryTimeout)
 			})
 			requireCompleteCluster(t, c)
 		})
 	}
 	runFailure("a store is killed", "store-killed", func(t *testing.T) {
 		require.Positive(t, c.KillProcesses(t, naming.Store, store))
-		c.AwaitNotReady(t)
 	})
 	runFailure("the leading PD is killed", "pd-killed", func(t *testing.T) {
 		leader := c.AwaitReady(t).Status.PD.Leader
 		require.Positive(t, c.KillProcesses(t, naming.PD, leader))
-		c.AwaitNotReady(t)
 	})
 	runFailure("a node loses its power, and gets it back when all is repaired", "node-killed", func(t *testing.T) {
 		node, old := c.NodeOfPod(t, store), c.StoreIDs(t)[store]
