@@ -112,7 +112,7 @@ unit)
 	;;
 all)
 	kubernetes
-	make --no-print-directory image elasticell-images
+	make --no-print-directory image elasticell-images kubectl-cell
 	summed all
 	;;
 model-all)

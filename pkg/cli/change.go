@@ -106,7 +106,11 @@ func newChange(ctx context.Context, after *capture.Capture, version, effect stri
 
 // WriteText writes what is about to happen.
 func (c *Change) WriteText(w io.Writer) error {
-	if _, err := fmt.Fprintf(w, "%s\nFirst step: %s\n", c.Effect, c.Next); err != nil {
+	text := c.Effect
+	if c.Next != nothingToDo+"." { // Kubernetes carries out some changes without the operator
+		text += "\nFirst step: " + c.Next
+	}
+	if _, err := fmt.Fprintln(w, text); err != nil {
 		return err
 	}
 	plan.WriteList(w, "Notes", c.Notes)

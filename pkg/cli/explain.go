@@ -119,6 +119,8 @@ func firstMessage(causes []manager.Cause) string {
 	return causes[0].Message
 }
 
+const nothingToDo = "nothing to do"
+
 // nextStep returns what the operator would do next in a capture, in one sentence.
 func nextStep(ctx context.Context, c *capture.Capture) (string, error) {
 	v, err := c.Observe()
@@ -132,7 +134,7 @@ func nextStep(ctx context.Context, c *capture.Capture) (string, error) {
 	if len(e.Operations) > 0 {
 		return e.Operations[0].Message + ".", nil
 	}
-	return cmp.Or(firstMessage(e.Waits), firstMessage(e.Problems), "nothing to do") + ".", nil
+	return cmp.Or(firstMessage(e.Waits), firstMessage(e.Problems), nothingToDo) + ".", nil
 }
 
 // facts returns what is not as it should be, from PD over nodes and members to cells.

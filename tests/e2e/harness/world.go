@@ -103,9 +103,9 @@ func (w *World) LoadProgram(t *testing.T, program, image string) {
 	require.NoError(t, w.LoadImages(t.Context(), archive))
 }
 
-// ClusterEnv returns an environment in which kubectl and helm use the cluster.
+// ClusterEnv returns an environment in which kubectl, kubectl cell and helm use the cluster.
 func (w *World) ClusterEnv() []string {
-	return append(os.Environ(), "KUBECONFIG="+w.Kubeconfig, "PATH="+w.Bin+":"+os.Getenv("PATH"))
+	return append(os.Environ(), "KUBECONFIG="+w.Kubeconfig, "PATH="+w.Bin+":"+filepath.Join(w.Root, "_out", "bin")+":"+os.Getenv("PATH"))
 }
 
 // TryRun runs one of the cluster's programs, such as kubectl or helm, in the project's root folder.
@@ -133,6 +133,20 @@ func (w *World) Kubectl(t *testing.T, args ...string) string {
 	out, err := w.TryRun("kubectl", args...)
 	require.NoError(t, err)
 	return out
+}
+
+// ForwardPort runs kubectl port-forward until the test ends, and returns the local address.
+func (w *World) ForwardPort(t *testing.T, namespace, target string, port int) (address string) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), filepath.Join(w.Bin, "kubectl"), "--namespace="+namespace, "port-forward", target, fmt.Sprint(":", port))
+	cmd.Env, cmd.Stderr = w.ClusterEnv(), t.Output()
+	out, err := cmd.StdoutPipe()
+	require.NoError(t, err)
+	require.NoError(t, cmd.Start())
+	t.Cleanup(func() { _ = cmd.Wait() }) // the end of the test kills kubectl
+	_, err = fmt.Fscanf(out, "Forwarding from %s", &address)
+	require.NoError(t, err, "forward a port to %s", target)
+	return address
 }
 
 // Helm runs helm, which must succeed.
