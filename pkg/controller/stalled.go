@@ -34,12 +34,9 @@ func stalledCondition(c *observed.Cluster, r manager.Result, s *v1alpha1.CellClu
 	return metav1.ConditionTrue, *problem
 }
 
-// firstObstacle returns the first cause that keeps a cluster from being Ready, or nil. A node that waits to be drained
-// does not: the cluster is as the spec says, and serves.
+// firstObstacle returns the first cause that keeps a cluster from being Ready, or nil.
 func firstObstacle(causes []manager.Cause) *manager.Cause {
-	i := slices.IndexFunc(causes, func(x manager.Cause) bool {
-		return x.Reason != v1alpha1.ReasonNodeDrain && x.Reason != v1alpha1.ReasonEvictionRefused
-	})
+	i := slices.IndexFunc(causes, func(x manager.Cause) bool { return !x.StaysReady })
 	if i < 0 {
 		return nil
 	}

@@ -110,7 +110,7 @@ func TestUnansweredRequests(t *testing.T) {
 		want   string
 	}{
 		"nothing else is wrong":   {manager.Result{}, "RequestsUnanswered"},
-		"a node is being drained": {manager.Result{Waits: []manager.Cause{{Reason: "NodeDrain"}}}, "RequestsUnanswered"},
+		"a node is being drained": {manager.Result{Waits: []manager.Cause{{Reason: "NodeDrain", StaysReady: true}}}, "RequestsUnanswered"},
 		"something is awaited":    {resultWithOperation(manager.Scaling), "WaitingForPods"},
 		"something is known":      {resultWithProblem("x"), "PodFailing"},
 	} {

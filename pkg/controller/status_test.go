@@ -40,8 +40,8 @@ func resultWithOperation(kind manager.Kind) manager.Result {
 // resultWithDrain returns the result of a cluster that is settled, but for a store that cannot leave its node.
 func resultWithDrain() (r manager.Result) {
 	r.Operation = &v1alpha1.Operation{Type: v1alpha1.ReasonNodeDrain, Target: "demo-store-1", Message: "pod demo-store-1 may be evicted"}
-	r.AddWait(v1alpha1.ReasonNodeDrain, "%s", r.Operation.Message)
-	r.AddProblem(v1alpha1.ReasonEvictionRefused, "another budget covers the pod")
+	r.AddWork(manager.NodeDrain, "%s", r.Operation.Message)
+	r.Problems = []manager.Cause{{Reason: v1alpha1.ReasonEvictionRefused, Message: "another budget covers the pod", StaysReady: true}}
 	return r
 }
 

@@ -59,11 +59,15 @@ type Result struct {
 }
 
 // Cause is a reason from the API's list and a message.
-type Cause struct{ Reason, Message string }
+type Cause struct {
+	Reason, Message string
+	// StaysReady means that the cause does not keep the cluster from being Ready.
+	StaysReady bool
+}
 
 // AddWait adds something that the manager is waiting for.
 func (r *Result) AddWait(reason, format string, args ...any) {
-	r.Waits = append(r.Waits, Cause{reason, fmt.Sprintf(format, args...)})
+	r.Waits = append(r.Waits, Cause{Reason: reason, Message: fmt.Sprintf(format, args...)})
 }
 
 // AwaitPD adds a wait whose end PD will show.
@@ -78,6 +82,7 @@ func (r *Result) AddWork(kind Kind, format string, args ...any) {
 		r.Phase = kind.Phase
 	}
 	r.AwaitPD(kind.Reason, format, args...)
+	r.Waits[len(r.Waits)-1].StaysReady = kind.StaysReady
 }
 
 // AddOperation adds the next step of the operation that has its turn.
@@ -97,7 +102,7 @@ func (r *Result) Requeue(after time.Duration) {
 
 // AddProblem adds something that is wrong.
 func (r *Result) AddProblem(reason, format string, args ...any) {
-	r.Problems = append(r.Problems, Cause{reason, fmt.Sprintf(format, args...)})
+	r.Problems = append(r.Problems, Cause{Reason: reason, Message: fmt.Sprintf(format, args...)})
 }
 
 // Merge adds another result to this one. The first operation and the shortest requeue delay win.

@@ -26,8 +26,8 @@ func TestResultMerge(t *testing.T) {
 	r.Merge(other)
 	r.Merge(Result{RequeueAfter: time.Minute, Operation: &v1alpha1.Operation{Type: "Y"}})
 	assert.Equal(t, Result{
-		Waits:        []Cause{{"A", "1 of 3"}, {"B", "b"}},
-		Problems:     []Cause{{"C", "100%"}},
+		Waits:        []Cause{{Reason: "A", Message: "1 of 3"}, {Reason: "B", Message: "b"}},
+		Problems:     []Cause{{Reason: "C", Message: "100%"}},
 		RequeueAfter: 5 * time.Second,
 		Operation:    &v1alpha1.Operation{Type: "X"},
 	}, r, "the first operation is the one that is under way, and the soonest look counts")
@@ -103,7 +103,7 @@ func TestAdvanceRunsFirstOperation(t *testing.T) {
 				assert.Equal(t, Result{}, r)
 				return
 			}
-			assert.Equal(t, []Cause{{"T", test.message}}, r.Waits)
+			assert.Equal(t, []Cause{{Reason: "T", Message: test.message}}, r.Waits)
 			assert.Equal(t, test.message, r.Operation.Message)
 			assert.Equal(t, "p", r.Operation.Target)
 		})

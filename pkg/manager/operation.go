@@ -44,15 +44,17 @@ type Kind struct {
 	Reason string
 	// Phase is the cluster's phase meanwhile. If it is empty, a cluster in a phase of another kind of work stays in it.
 	Phase v1alpha1.Phase
+	// StaysReady means that the cluster is as the spec says meanwhile, and serves.
+	StaysReady bool
 }
 
 // The kinds of work.
 var (
-	Scaling       = Kind{v1alpha1.ReasonScaling, v1alpha1.PhaseScale}
-	RollingUpdate = Kind{v1alpha1.ReasonRollingUpdate, v1alpha1.PhaseUpgrade}
-	Repairing     = Kind{v1alpha1.ReasonRepairing, v1alpha1.PhaseRepair}
+	Scaling       = Kind{Reason: v1alpha1.ReasonScaling, Phase: v1alpha1.PhaseScale}
+	RollingUpdate = Kind{Reason: v1alpha1.ReasonRollingUpdate, Phase: v1alpha1.PhaseUpgrade}
+	Repairing     = Kind{Reason: v1alpha1.ReasonRepairing, Phase: v1alpha1.PhaseRepair}
 	Replacing     = Kind{Reason: v1alpha1.ReasonReplacing}
-	NodeDrain     = Kind{Reason: v1alpha1.ReasonNodeDrain}
+	NodeDrain     = Kind{Reason: v1alpha1.ReasonNodeDrain, StaysReady: true}
 )
 
 // Conditions say when an operation may go on.

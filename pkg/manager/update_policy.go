@@ -217,7 +217,7 @@ func (r *Result) ReportHeldUpdates(c *observed.Cluster) {
 	if len(r.Held) == 0 {
 		return
 	}
-	wait := Cause{v1alpha1.ReasonUpdatesHeld, fmt.Sprintf("waiting to %s: %s", strings.Join(r.Held, ", and to "), r.whyHeld(gate))}
+	wait := Cause{Reason: v1alpha1.ReasonUpdatesHeld, Message: fmt.Sprintf("waiting to %s: %s", strings.Join(r.Held, ", and to "), r.whyHeld(gate))}
 	r.Waits, r.Phase = slices.Insert(r.Waits, 0, wait), v1alpha1.PhaseWaiting
 	if !gate.Opens.IsZero() {
 		r.Requeue(min(gate.Opens.Sub(c.Now), maxWindowWait))
