@@ -41,10 +41,11 @@ func TestAppendRowWhenDisabled(t *testing.T) {
 
 func TestVerdict(t *testing.T) {
 	assert.Equal(t, "**missed**", Row{Planned: true}.verdict())
+	assert.Equal(t, "**missed**", Row{}.verdict(), "a node loss with a long wait")
 	assert.Equal(t, "met", Row{Planned: true, Within: true}.verdict())
-	assert.Equal(t, "met", Row{Failed: 100}.verdict())
-	assert.Equal(t, "**missed**", Row{Inconsistent: 1}.verdict())
-	assert.Equal(t, "**missed**", Row{Swapped: 1}.verdict())
+	assert.Equal(t, "met", Row{Within: true, Failed: 100}.verdict())
+	assert.Equal(t, "**missed**", Row{Within: true, Inconsistent: 1}.verdict())
+	assert.Equal(t, "**missed**", Row{Within: true, Swapped: 1}.verdict())
 }
 
 func TestReplaceMarkedText(t *testing.T) {
