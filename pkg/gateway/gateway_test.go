@@ -251,6 +251,8 @@ func TestClientsShareFewConnections(t *testing.T) {
 		})
 	}
 	clients.Wait()
+	g.pool.mu.Lock()
+	defer g.pool.mu.Unlock()
 	assert.LessOrEqual(t, g.pool.open, 3)
 	assert.Len(t, g.pool.free, g.pool.open, "all are given back")
 }

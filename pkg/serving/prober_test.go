@@ -48,7 +48,11 @@ func (w *fakeProxies) setDown(down ...string) {
 
 func startProber(t *testing.T) (*Prober, *fakeProxies) {
 	w := &fakeProxies{}
-	p := New(Options{ReadKeys: w.readKeys, Notify: func(string) { w.notifications++ }})
+	p := New(Options{ReadKeys: w.readKeys, Notify: func(string) {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.notifications++
+	}})
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan struct{})
 	go func() {
