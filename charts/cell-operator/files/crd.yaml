@@ -398,6 +398,8 @@ spec:
                                   is not defined or if the port field is defined as a named (string) port.
                                   The endPort must be equal or greater than port.
                                 format: int32
+                                maximum: 2147483647
+                                minimum: -2147483648
                                 type: integer
                               port:
                                 anyOf:
@@ -482,6 +484,8 @@ spec:
                                   x-kubernetes-map-type: atomic
                                 weight:
                                   format: int32
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               required:
                               - preference
@@ -620,6 +624,8 @@ spec:
                                   type: object
                                 weight:
                                   format: int32
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               required:
                               - podAffinityTerm
@@ -786,6 +792,8 @@ spec:
                                   type: object
                                 weight:
                                   format: int32
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               required:
                               - podAffinityTerm
@@ -899,6 +907,7 @@ spec:
                             description: Cell is the maximum number of cell moves.
                               PD's default is 12.
                             format: int32
+                            maximum: 2147483647
                             minimum: 0
                             type: integer
                           leader:
@@ -906,6 +915,7 @@ spec:
                               Leader is the maximum number of leader transfers. It must be at least 1, or every restart of a store
                               would stall its clients. PD's default is 16.
                             format: int32
+                            maximum: 2147483647
                             minimum: 1
                             type: integer
                           replica:
@@ -913,6 +923,7 @@ spec:
                               Replica is the maximum number of replicas that are added or removed. It must be at least 1, or no cell
                               would ever be repaired. PD's default is 16.
                             format: int32
+                            maximum: 2147483647
                             minimum: 1
                             type: integer
                         type: object
@@ -1519,9 +1530,13 @@ spec:
                           x-kubernetes-list-type: atomic
                         maxSkew:
                           format: int32
+                          maximum: 2147483647
+                          minimum: -2147483648
                           type: integer
                         minDomains:
                           format: int32
+                          maximum: 2147483647
+                          minimum: -2147483648
                           type: integer
                         nodeAffinityPolicy:
                           type: string
@@ -1616,6 +1631,8 @@ spec:
                                   x-kubernetes-map-type: atomic
                                 weight:
                                   format: int32
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               required:
                               - preference
@@ -1754,6 +1771,8 @@ spec:
                                   type: object
                                 weight:
                                   format: int32
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               required:
                               - podAffinityTerm
@@ -1920,6 +1939,8 @@ spec:
                                   type: object
                                 weight:
                                   format: int32
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               required:
                               - podAffinityTerm
@@ -2041,11 +2062,15 @@ spec:
                                   properties:
                                     periodSeconds:
                                       format: int32
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     type:
                                       type: string
                                     value:
                                       format: int32
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                   required:
                                   - periodSeconds
@@ -2058,6 +2083,8 @@ spec:
                                 type: string
                               stabilizationWindowSeconds:
                                 format: int32
+                                maximum: 2147483647
+                                minimum: -2147483648
                                 type: integer
                               tolerance:
                                 anyOf:
@@ -2074,11 +2101,15 @@ spec:
                                   properties:
                                     periodSeconds:
                                       format: int32
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     type:
                                       type: string
                                     value:
                                       format: int32
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                   required:
                                   - periodSeconds
@@ -2091,6 +2122,8 @@ spec:
                                 type: string
                               stabilizationWindowSeconds:
                                 format: int32
+                                maximum: 2147483647
+                                minimum: -2147483648
                                 type: integer
                               tolerance:
                                 anyOf:
@@ -2104,6 +2137,7 @@ spec:
                       maxReplicas:
                         description: MaxReplicas is the maximum number of proxies.
                         format: int32
+                        maximum: 2147483647
                         minimum: 1
                         type: integer
                       metrics:
@@ -2121,6 +2155,8 @@ spec:
                                   properties:
                                     averageUtilization:
                                       format: int32
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     averageValue:
                                       anyOf:
@@ -2185,6 +2221,8 @@ spec:
                                   properties:
                                     averageUtilization:
                                       format: int32
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     averageValue:
                                       anyOf:
@@ -2260,6 +2298,8 @@ spec:
                                   properties:
                                     averageUtilization:
                                       format: int32
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     averageValue:
                                       anyOf:
@@ -2324,6 +2364,8 @@ spec:
                                   properties:
                                     averageUtilization:
                                       format: int32
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     averageValue:
                                       anyOf:
@@ -2356,6 +2398,8 @@ spec:
                                   properties:
                                     averageUtilization:
                                       format: int32
+                                      maximum: 2147483647
+                                      minimum: -2147483648
                                       type: integer
                                     averageValue:
                                       anyOf:
@@ -2391,6 +2435,7 @@ spec:
                         description: MinReplicas is the minimum number of proxies.
                           Default 1.
                         format: int32
+                        maximum: 2147483647
                         minimum: 1
                         type: integer
                     required:
@@ -2418,6 +2463,7 @@ spec:
                         description: MaxRetries is how often a proxy retries a request.
                           Default 100.
                         format: int32
+                        maximum: 2147483647
                         minimum: 0
                         type: integer
                       retryDuration:
@@ -2459,6 +2505,8 @@ spec:
                         - 64
                         - 128
                         format: int32
+                        maximum: 2147483647
+                        minimum: -2147483648
                         type: integer
                     type: object
                   env:
@@ -3156,9 +3204,13 @@ spec:
                           x-kubernetes-list-type: atomic
                         maxSkew:
                           format: int32
+                          maximum: 2147483647
+                          minimum: -2147483648
                           type: integer
                         minDomains:
                           format: int32
+                          maximum: 2147483647
+                          minimum: -2147483648
                           type: integer
                         nodeAffinityPolicy:
                           type: string
@@ -3281,6 +3333,8 @@ spec:
                                   x-kubernetes-map-type: atomic
                                 weight:
                                   format: int32
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               required:
                               - preference
@@ -3419,6 +3473,8 @@ spec:
                                   type: object
                                 weight:
                                   format: int32
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               required:
                               - podAffinityTerm
@@ -3585,6 +3641,8 @@ spec:
                                   type: object
                                 weight:
                                   format: int32
+                                  maximum: 2147483647
+                                  minimum: -2147483648
                                   type: integer
                               required:
                               - podAffinityTerm
@@ -4317,9 +4375,13 @@ spec:
                           x-kubernetes-list-type: atomic
                         maxSkew:
                           format: int32
+                          maximum: 2147483647
+                          minimum: -2147483648
                           type: integer
                         minDomains:
                           format: int32
+                          maximum: 2147483647
+                          minimum: -2147483648
                           type: integer
                         nodeAffinityPolicy:
                           type: string
@@ -4590,10 +4652,14 @@ spec:
                   readyReplicas:
                     description: ReadyReplicas is the number of pods that are ready.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                   replicas:
                     description: Replicas is the number of pods that exist.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                   selector:
                     description: Selector is the label selector of the component's
@@ -4613,6 +4679,8 @@ spec:
                     description: UpdatedReplicas is the number of pods that run the
                       current spec.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                 type: object
               pendingUpdates:
@@ -4650,10 +4718,14 @@ spec:
                   readyReplicas:
                     description: ReadyReplicas is the number of pods that are ready.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                   replicas:
                     description: Replicas is the number of pods that exist.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                   selector:
                     description: Selector is the label selector of the component's
@@ -4667,6 +4739,8 @@ spec:
                     description: UpdatedReplicas is the number of pods that run the
                       current spec.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                 type: object
               store:
@@ -4705,10 +4779,14 @@ spec:
                   readyReplicas:
                     description: ReadyReplicas is the number of pods that are ready.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                   replicas:
                     description: Replicas is the number of pods that exist.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                   selector:
                     description: Selector is the label selector of the component's
@@ -4790,6 +4868,8 @@ spec:
                     description: UpdatedReplicas is the number of pods that run the
                       current spec.
                     format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
                     type: integer
                 type: object
             type: object

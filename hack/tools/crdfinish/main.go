@@ -8,8 +8,10 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -101,13 +103,17 @@ const (
 	maxDurationLength = 20
 )
 
-// tightenPatterns restricts the patterns of all quantities and durations.
+// tightenPatterns restricts the patterns of all quantities and durations, and the range of 32-bit integers.
 func tightenPatterns(node any) {
 	switch n := node.(type) {
 	case map[string]any:
 		if n["pattern"] == looseQuantityPattern {
 			// The length also limits the estimated cost of rules on quantities.
 			n["pattern"], n["maxLength"] = strictQuantityPattern, maxQuantityLength
+		}
+		// Kubernetes 1.34 ignores this format. One larger number would keep the operator from reading any cluster.
+		if n["format"] == "int32" {
+			n["minimum"], n["maximum"] = cmp.Or[any](n["minimum"], math.MinInt32), cmp.Or[any](n["maximum"], math.MaxInt32)
 		}
 		if hasDurationRule(n["x-kubernetes-validations"]) {
 			n["pattern"], n["maxLength"] = durationPattern, maxDurationLength
