@@ -23,7 +23,7 @@ var prometheusURL = flag.String("prometheus", "", "the URL of a Prometheus for T
 // say why there is none. Add -pictures to look at them.
 func TestDashboardsOfRealPrometheus(t *testing.T) {
 	if *prometheusURL == "" {
-		t.Skip("needs -prometheus=URL of a Prometheus that scrapes cell clusters")
+		t.Skip("needs -prometheus=URL, as tests/e2e/monitoring gives it")
 	}
 	client, err := api.NewClient(api.Config{Address: *prometheusURL})
 	require.NoError(t, err)

@@ -85,11 +85,11 @@ func firstNodeIP(t *testing.T, w *harness.World) string {
 // changeSpecAndWait makes a small change to a cluster's spec and waits until an operator has applied it.
 func changeSpecAndWait(t *testing.T, w *harness.World, c *harness.Cluster, value string) {
 	t.Helper()
-	patch := fmt.Sprintf(`--patch={"spec":{"proxy":{"service":{"annotations":{"touched":%q}}}}}`, value)
+	patch := fmt.Sprintf(`--patch={"spec":{"proxy":{"service":{"annotations":{"test.deepfabric.com/touched":%q}}}}}`, value)
 	w.Kubectl(t, "--namespace="+c.Namespace, "patch", "cellcluster", c.Name, "--type=merge", patch)
 	harness.Eventually(t, "an operator acts", func() error {
 		s, err := w.Kube.CoreV1().Services(c.Namespace).Get(t.Context(), naming.Service(c.Name, naming.Proxy), metav1.GetOptions{})
-		if err == nil && s.Annotations["touched"] != value {
+		if err == nil && s.Annotations["test.deepfabric.com/touched"] != value {
 			err = fmt.Errorf("annotations of Service %s are %v", s.Name, s.Annotations)
 		}
 		return err

@@ -6,6 +6,7 @@ package harness
 import (
 	"bytes"
 	"context"
+	"debug/elf"
 	"fmt"
 	"os"
 	"os/exec"
@@ -88,19 +89,43 @@ func (w *World) LoadImages(ctx context.Context, archives ...string) error {
 	return nil
 }
 
-// LoadProgram makes an image of a statically linked program, and loads it on all nodes.
+// LoadProgram makes an image of a program that needs no libraries, and loads it on all nodes.
 func (w *World) LoadProgram(t *testing.T, program, image string) {
 	t.Helper()
 	dir, name := t.TempDir(), filepath.Base(program)
-	copied, err := os.ReadFile(program)
-	require.NoError(t, err)
-	require.NoError(t, os.WriteFile(filepath.Join(dir, name), copied, 0o755))
+	text := "FROM scratch\n"
+	add := func(path, folder string) {
+		content, err := os.ReadFile(path)
+		require.NoError(t, err)
+		require.NoError(t, os.WriteFile(filepath.Join(dir, filepath.Base(path)), content, 0o755))
+		text += fmt.Sprintf("COPY %s %s/\n", filepath.Base(path), folder)
+	}
+	add(program, "/usr/local/bin")
+	if loader := loaderOf(t, program); loader != "" {
+		add(loader, filepath.Dir(loader))
+	}
+	text += fmt.Sprintf("ENTRYPOINT [%q]\n", "/usr/local/bin/"+name)
 	file, archive := filepath.Join(dir, "Dockerfile"), filepath.Join(dir, "image.tar")
-	text := fmt.Sprintf("FROM scratch\nCOPY %[1]s /usr/local/bin/\nENTRYPOINT [\"/usr/local/bin/%[1]s\"]\n", name)
 	require.NoError(t, os.WriteFile(file, []byte(text), 0o644))
 	out, err := exec.CommandContext(t.Context(), filepath.Join(w.Root, "hack", "image.sh"), file, dir, image, archive).CombinedOutput()
 	require.NoError(t, err, string(out))
 	require.NoError(t, w.LoadImages(t.Context(), archive))
+}
+
+// loaderOf returns the path of the dynamic loader that starts a program, or "". A position-independent program
+// needs the loader even if it uses no library.
+func loaderOf(t *testing.T, program string) string {
+	t.Helper()
+	file, err := elf.Open(program)
+	require.NoError(t, err)
+	defer file.Close()
+	section := file.Section(".interp")
+	if section == nil {
+		return ""
+	}
+	path, err := section.Data()
+	require.NoError(t, err)
+	return strings.TrimRight(string(path), "\x00")
 }
 
 // ClusterEnv returns an environment in which kubectl, kubectl cell and helm use the cluster.

@@ -54,6 +54,7 @@ func TestAlertsFire(t *testing.T) {
 		"CellClusterMissingReplicas sick/demo", "CellStoreFillsUp sick/demo", "CellOperatorFails")
 	sick.Upgrade(t, append(troubles, "--set=pd.replicas=3")...) // which waits until all cells have their replicas
 	awaitAlerts(t, w, fired, "CellClusterOperationStuck sick/demo")
+	checkDashboards(t, w)
 	w.ScaleOperator(t, 0)
 	awaitAlerts(t, w, fired, "CellOperatorDown")
 
@@ -65,6 +66,17 @@ func TestAlertsFire(t *testing.T) {
 	for _, name := range regexp.MustCompile(`- alert: (\w+)`).FindAllStringSubmatch(string(text), -1) {
 		assert.True(t, fired[name[1]] || fired[name[1]+" sick/demo"], "%s has not fired: add its trouble to this test", name[1])
 	}
+}
+
+// checkDashboards checks that Prometheus has data for all panels, and draws the dashboards into _out/dashboards.
+func checkDashboards(t *testing.T, w *harness.World) {
+	t.Helper()
+	address := w.ForwardPort(t, harness.OperatorNamespace, "deployment/cell-prometheus", 9090)
+	pictures := filepath.Join(w.Root, "_out", "dashboards")
+	require.NoError(t, os.MkdirAll(pictures, 0o755))
+	out, err := exec.CommandContext(t.Context(), "go", "test", "-C", filepath.Join(w.Root, "tests", "charts"), "-vet=off",
+		"-run=TestDashboardsOfRealPrometheus", "-prometheus=http://"+address, "-pictures="+pictures).CombinedOutput()
+	assert.NoError(t, err, string(out))
 }
 
 // impatientChart returns a copy of the operator's chart whose Prometheus looks every second, and whose alerts wait for

@@ -46,6 +46,7 @@ func (s Setup) APIServerArgs() []string {
 		"--authorization-mode=Node,RBAC",
 		"--enable-admission-plugins=NodeRestriction",
 		"--allow-privileged=true",
+		"--feature-gates=EnvFiles=true,HPAConfigurableTolerance=true", // the CRD has their fields; on by default since 1.35
 		"--client-ca-file=" + s.Dirs.Cert(CertCA),
 		"--tls-cert-file=" + s.Dirs.Cert(CertAPIServer),
 		"--tls-private-key-file=" + s.Dirs.Key(CertAPIServer),
