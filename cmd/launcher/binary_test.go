@@ -72,9 +72,9 @@ func TestBinaryIsSmall(t *testing.T) {
 }
 
 // The launcher runs in every pod and must stay small. It may import only protowire from other modules, and
-// from this one only naming and the packages under launch.
+// from this one only naming, PD's client and the packages under launch.
 func TestBinaryImportsLittle(t *testing.T) {
-	allowed := append(listImports(t, "google.golang.org/protobuf/encoding/protowire"), module+"/cmd/launcher", module+"/pkg/naming")
+	allowed := append(listImports(t, "google.golang.org/protobuf/encoding/protowire"), module+"/cmd/launcher", module+"/pkg/naming", module+"/pkg/pdapi", module+"/pkg/rescue")
 	for _, path := range listImports(t, ".") {
 		ours := strings.HasPrefix(path+"/", module+"/pkg/launch/")
 		assert.True(t, ours || slices.Contains(allowed, path), "cmd/launcher imports %s", path)

@@ -28,6 +28,7 @@ func Operations() []manager.Operation {
 		},
 
 		// Restart what only a restart can cure. PDs that have lost their leader by a stall never elect another.
+		// Without a leader no check can ask PD, so each of the other PDs must pass a health check right before the restart.
 		{
 			Name: "RestartLeaderlessPD", Kind: manager.Repairing, Next: pd.NextRemediation, Run: pd.RunRemediation,
 		},
@@ -35,7 +36,7 @@ func Operations() []manager.Operation {
 		// Replace lost stores. This disturbs no running store: a spare takes the replicas, the old store becomes a
 		// tombstone, and its pod gets a new volume.
 		{
-			Name: "RecreateStore", Kind: manager.Replacing, Next: store.NextRecreation, Run: departures.Run,
+			Name: "RecreateStore", Kind: manager.Replacing, Next: store.NextRecreation, Run: departures.Run, // of a tombstone
 		},
 		{
 			Name: "KeepReturnedStore", Kind: manager.Replacing, Next: store.NextReturn, Run: departures.Run,
@@ -52,7 +53,8 @@ func Operations() []manager.Operation {
 			Name: "AddSpareStore", Kind: manager.Replacing, Next: store.NextSpare, Run: departures.Run,
 		},
 
-		// Finish what has begun.
+		// Finish what has begun. A change of PD's members has conditions for each step instead of the whole: a PD stops or
+		// joins only if all others are healthy, and a member is removed only once its process has ended for good.
 		{
 			Name: "ReplacePD", Kind: manager.Replacing, Next: pd.NextReplacement, Run: pd.RunChange,
 		},

@@ -68,6 +68,8 @@ const (
 	// AnnotationEvicting records when the leaders of a store began to move away, in RFC 3339, and for what
 	// purpose.
 	AnnotationEvicting = prefix + "evicting"
+	// PurposeNodeDrain is the purpose in AnnotationEvicting if the node of the pod is cordoned.
+	PurposeNodeDrain = "drain"
 	// AnnotationInterrupted is "true" on the pod of a store whose leaders were moving away for an update when updates were
 	// held back again.
 	AnnotationInterrupted = prefix + "interrupted"

@@ -4,6 +4,7 @@
 package pdapi
 
 import (
+	"slices"
 	"strconv"
 	"time"
 )
@@ -124,6 +125,12 @@ func (c *Cell) PeerOn(storeID uint64) (Peer, bool) {
 		}
 	}
 	return Peer{}, false
+}
+
+// IsPeerHealthy reports whether a peer is neither pending nor down.
+func (c *Cell) IsPeerHealthy(p Peer) bool {
+	return !slices.ContainsFunc(c.PendingPeers, func(pending Peer) bool { return pending.ID == p.ID }) &&
+		!slices.ContainsFunc(c.DownPeers, func(down DownPeer) bool { return down.Peer.ID == p.ID })
 }
 
 // IsLedBy reports whether the cell's leader is known and is on the store.

@@ -43,6 +43,8 @@ func (n *fakeNetwork) HasPDLeader() (bool, string) {
 	return false, "nobody leads"
 }
 
+func (n *fakeNetwork) MoveLeaders(context.Context, Pod) error { return nil }
+
 func (n *fakeNetwork) IsConnected(pod string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()

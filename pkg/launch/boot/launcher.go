@@ -20,7 +20,7 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
-// Network answers the launcher's questions about other members. Each call returns within a few seconds.
+// Network is the launcher's access to other members. Each question is answered within a few seconds.
 type Network interface {
 	// HasPDLeader reports whether PD has a leader. If not, detail describes what was observed instead.
 	HasPDLeader() (leads bool, now string)
@@ -28,6 +28,8 @@ type Network interface {
 	IsConnected(pod string) bool
 	// ListMembers asks one PD for the list of PD's members.
 	ListMembers(ctx context.Context, from launch.PDMember) membership.Answer
+	// MoveLeaders moves the last leaders away from the store in a pod. It tries until ctx ends.
+	MoveLeaders(ctx context.Context, pod Pod) error
 }
 
 // Launcher starts the program of one pod.
@@ -175,5 +177,5 @@ func (l *Launcher) executePlan(ctx context.Context, plan launch.FilledPlan) erro
 			return fmt.Errorf("write file of start plan: %w", err)
 		}
 	}
-	return l.RunProgram(ctx, plan.Program, append([]string{plan.Program}, plan.Args...))
+	return l.runUntilStopped(ctx, plan.Program, append([]string{plan.Program}, plan.Args...))
 }

@@ -15,11 +15,13 @@ import (
 	"time"
 
 	"github.com/deepfabric/elasticell-operator/pkg/launch"
+	"github.com/deepfabric/elasticell-operator/pkg/launch/handover"
 	"github.com/deepfabric/elasticell-operator/pkg/launch/introduce"
 	"github.com/deepfabric/elasticell-operator/pkg/launch/jsonhttp"
 	"github.com/deepfabric/elasticell-operator/pkg/launch/link"
 	"github.com/deepfabric/elasticell-operator/pkg/launch/membership"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
 )
 
 const (
@@ -52,6 +54,18 @@ func (n *LinkNetwork) IntroduceReplicas(ctx context.Context, pod Pod) {
 	(&introduce.Introducer{
 		Address: hostPort(member, naming.StoreRaftPort), PD: "http://" + naming.PDLeaderAPIAddress, Client: &n.client, Reachable: n.link.IsServed,
 	}).Run(ctx)
+}
+
+// MoveLeaders implements Network.
+func (n *LinkNetwork) MoveLeaders(ctx context.Context, pod Pod) error {
+	member, err := pod.MemberIP(naming.Store)
+	if err != nil {
+		return err
+	}
+	pd := pdapi.New([]string{"http://" + naming.PDLeaderAPIAddress}, pdapi.Options{Transport: n.client.Transport})
+	defer pd.Close()
+	store := handover.Store{Address: hostPort(member, naming.StoreRaftPort), PD: pd, Reachable: n.link.IsServed, RetryInterval: 200 * time.Millisecond}
+	return store.MoveLeaders(ctx)
 }
 
 // HasPDLeader implements Network.

@@ -146,20 +146,7 @@ func PlanTransfers(state *pdstate.Snapshot, cells []pdapi.Cell, leaving ...uint6
 
 func canLead(state *pdstate.Snapshot, cell *pdapi.Cell, p pdapi.Peer) bool {
 	s := state.Store(p.StoreID)
-	if s == nil || s.State != pdapi.Up || state.Freshness(s) != pdstate.Fresh {
-		return false
-	}
-	for _, pending := range cell.PendingPeers {
-		if pending.ID == p.ID {
-			return false
-		}
-	}
-	for _, down := range cell.DownPeers {
-		if down.Peer.ID == p.ID {
-			return false
-		}
-	}
-	return true
+	return s != nil && s.State == pdapi.Up && state.Freshness(s) == pdstate.Fresh && cell.IsPeerHealthy(p)
 }
 
 // transferLeaders asks PD to move the leaders away from leaving stores, as the cells report them at this moment.

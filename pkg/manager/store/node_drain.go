@@ -20,15 +20,13 @@ import (
 
 // The leaders move away from cordoned nodes before a store there may be evicted. The stores' disruption budget normally
 // allows no eviction. Once the leaders have moved, all stores are labelled, and a second budget allows the eviction of
-// any one of them: see desired.PodDisruptionBudgets. `kubectl drain` retries until then.
+// any one of them: see desired.PodDisruptionBudgets. `kubectl drain` retries until then. If PD has moved a leader back by
+// the time of the eviction, the launcher moves it away again: see package handover.
 
 const (
 	revokeEviction        manager.Action = "Hold"
 	allowEviction         manager.Action = "KeepLeadersAway"
 	evictablePollInterval                = 2 * time.Second // between two checks of a store that may be evicted
-
-	// purposeNodeDrain marks leader evictions from a cordoned node.
-	purposeNodeDrain = "drain"
 )
 
 // NextEviction prepares the eviction of a store.
@@ -41,7 +39,7 @@ func NextEviction(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 		return nil
 	}
 	node := m.Pod.Spec.NodeName
-	step := &manager.Step{Member: m, Action: allowEviction, Purpose: purposeNodeDrain,
+	step := &manager.Step{Member: m, Action: allowEviction, Purpose: naming.PurposeNodeDrain,
 		Message: fmt.Sprintf("node %s is cordoned: moving the leaders away from pod %s", node, m.Name)}
 	why := when.Always.WhyNot(c, m)
 	switch {
@@ -52,7 +50,7 @@ func NextEviction(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 	case why != "":
 		step.Action, step.Message = "", fmt.Sprintf("node %s is cordoned; waiting to allow the eviction of pod %s", node, m.Name)
 		return step.BlockedBy(why)
-	case evictingLeadersSince(m.Pod, purposeNodeDrain).IsZero():
+	case evictingLeadersSince(m.Pod, naming.PurposeNodeDrain).IsZero():
 		step.Action = markPod
 	case isEvictionAllowed(c):
 		step.Message = fmt.Sprintf("node %s is cordoned: pod %s may be evicted; keeping leaders away from it", node, m.Name)
@@ -77,7 +75,7 @@ func NextRevocation(c *observed.Cluster, when *manager.Conditions) *manager.Step
 	}
 	target := podToEvict(c)
 	why := when.Always.WhyNot(c, target)
-	if why == "" && evictingLeadersSince(target.Pod, purposeNodeDrain).IsZero() {
+	if why == "" && evictingLeadersSince(target.Pod, naming.PurposeNodeDrain).IsZero() {
 		why = fmt.Sprintf("node %s is also cordoned, and pod %s there may still lead cells", target.Pod.Spec.NodeName, target.Name)
 	}
 	if why == "" {
@@ -103,7 +101,7 @@ func podToEvict(c *observed.Cluster) *observed.Member {
 		case !c.IsOnCordonedNode(m.Pod) || mustWaitTurn(c, m):
 		case observed.IsPodBroken(m.Pod, c.Now):
 			return m
-		case observed.IsPodReady(m.Pod) && (target == nil || !evictingLeadersSince(target.Pod, purposeNodeDrain).IsZero() && evictingLeadersSince(m.Pod, purposeNodeDrain).IsZero()):
+		case observed.IsPodReady(m.Pod) && (target == nil || !evictingLeadersSince(target.Pod, naming.PurposeNodeDrain).IsZero() && evictingLeadersSince(m.Pod, naming.PurposeNodeDrain).IsZero()):
 			target = m
 		}
 	}
@@ -152,7 +150,7 @@ func hasOtherWork(c *observed.Cluster) bool {
 func lastNodeDrainStart(c *observed.Cluster) time.Time {
 	var last time.Time
 	for _, p := range c.Store.Pods() {
-		if since := evictingLeadersSince(p, purposeNodeDrain); c.IsOnCordonedNode(p) && since.After(last) {
+		if since := evictingLeadersSince(p, naming.PurposeNodeDrain); c.IsOnCordonedNode(p) && since.After(last) {
 			last = since
 		}
 	}

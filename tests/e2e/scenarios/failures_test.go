@@ -180,7 +180,11 @@ func requireCompleteCluster(t *testing.T, c *harness.Cluster) {
 		}
 	}
 	assert.Equal(t, 3, up)
-	for _, component := range []naming.Component{naming.PD, naming.Store} {
-		assert.Len(t, c.Pods(t, component), 3, component)
-	}
+	// Ready does not wait for the pod of a tombstone to terminate.
+	harness.EventuallyWithin(t, 30*time.Second, "no spare pod is left", func() error {
+		if pds, stores := len(c.Pods(t, naming.PD)), len(c.Pods(t, naming.Store)); pds != 3 || stores != 3 {
+			return fmt.Errorf("%d PD pods and %d store pods exist", pds, stores)
+		}
+		return nil
+	})
 }
