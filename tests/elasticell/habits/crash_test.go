@@ -114,7 +114,8 @@ func TestReturnAfterPeersWereRemoved(t *testing.T) {
 func TestTombstoneBeforePeersAreRemoved(t *testing.T) {
 	t.Parallel()
 	c := startWithoutProxies(t, 4, testcluster.Options{
-		InitCells: 3, PDFlags: []string{"-interval-store-down=6"}, StoreFlags: []string{"-limit-peer-down=5"},
+		// The store must become a tombstone before PD takes it for down, even after several rounds of elections.
+		InitCells: 3, PDFlags: []string{"-interval-store-down=15"}, StoreFlags: []string{"-limit-peer-down=5"},
 	})
 	// A move in progress would take a replica off the store during the test.
 	testcluster.Await(t, 60*time.Second, "the fourth store has its share", func() bool {
@@ -144,7 +145,7 @@ func TestTombstoneBeforePeersAreRemoved(t *testing.T) {
 	})
 	time.Sleep(2500 * time.Millisecond) // until the dead store no longer counts as healthy
 	require.Zero(t, deleteStore(c, id, "?force").Code)
-	time.Sleep(10 * time.Second) // longer than all limits
+	time.Sleep(18 * time.Second) // longer than all limits
 	assert.Len(t, cellsOnStore(c, id), had)
 	assert.Equal(t, had, c.System().OperatorCount)
 
