@@ -70,7 +70,6 @@ type Gateway struct {
 	mu       sync.Mutex
 	sessions map[int64]*session
 	lastID   int64
-	running  sync.WaitGroup
 }
 
 // New returns a gateway and registers its metrics.
@@ -103,16 +102,17 @@ func (g *Gateway) serve(ctx context.Context, listener net.Listener, secure *tls.
 	})
 	defer stop()
 	go g.closeIdleUpstreams(ctx)
+	var clients sync.WaitGroup
 	for {
 		conn, err := listener.Accept()
 		switch {
 		case err == nil:
 			if s := g.admitClient(conn, isProbe); s != nil {
-				g.running.Go(func() { g.serveClient(s, secure) })
+				clients.Go(func() { g.serveClient(s, secure) })
 			}
 		case ctx.Err() != nil:
 			_ = listener.Close()
-			g.drainClients()
+			g.drainClients(&clients)
 			return nil
 		case errors.Is(err, net.ErrClosed):
 			return fmt.Errorf("accept clients: %w", err)
@@ -192,12 +192,12 @@ func (g *Gateway) serveClient(s *session, secure *tls.Config) {
 	}
 }
 
-// drainClients waits for the clients to leave, and disconnects the remaining ones when DrainTimeout has
-// passed.
-func (g *Gateway) drainClients() {
+// drainClients waits for the clients of one listener to leave. It disconnects all remaining clients when
+// DrainTimeout has passed.
+func (g *Gateway) drainClients(clients *sync.WaitGroup) {
 	gone := make(chan struct{})
 	go func() {
-		g.running.Wait()
+		clients.Wait()
 		close(gone)
 	}()
 	select {
