@@ -226,6 +226,7 @@ func TestLostLeadershipWedgesPD(t *testing.T) {
 	testcluster.Await(t, 5*time.Second, "the other leads", func() bool { l := c.FindLeader(); return l != nil && l != first })
 	time.Sleep(1500 * time.Millisecond) // one heartbeat of the proxy; registrations are loaded from etcd anyway
 	revokeLeaderLease(t, c)
+	testcluster.Await(t, 5*time.Second, "the leader has noticed", func() bool { return c.FindLeader() == nil })
 	for begin := time.Now(); time.Since(begin) < 10*time.Second; time.Sleep(500 * time.Millisecond) {
 		require.Nil(t, c.FindLeader(), "nobody campaigns")
 	}

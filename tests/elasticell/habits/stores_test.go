@@ -105,6 +105,7 @@ func TestAddressChanges(t *testing.T) {
 	assert.Equal(t, before.Meta.ClientAddress, after.Meta.ClientAddress)
 	assert.Equal(t, "elsewhere", after.Meta.Lables[0].Value)
 
+	testcluster.Await(t, 20*time.Second, "others lead its cells", func() bool { return len(cellsLedBy(c, after.Meta.ID)) == 0 })
 	offered := func() bool { // offers the store the leadership of all its cells
 		for _, cell := range c.ListCells() {
 			for _, p := range cell.Meta.Peers {
