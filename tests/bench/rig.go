@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -34,6 +35,7 @@ type rig struct {
 	stop    context.CancelFunc
 	playing sync.WaitGroup
 	pds     *http.Server
+	redis   net.Listener
 	proxy   *countingProxy
 	errs    []error
 }
@@ -74,6 +76,9 @@ func newRig(ctx context.Context, s settings) (_ *rig, err error) {
 	if r.pds, err = servePDs(r.world); err != nil {
 		return nil, err
 	}
+	if r.redis, err = serveProxies(); err != nil {
+		return nil, err
+	}
 	r.playing.Go(func() { r.errs = append(r.errs, r.world.Run(playing)) })
 	if r.clusters, err = watchClusters(playing, r.cells, r.kube); err != nil {
 		return nil, err
@@ -89,6 +94,9 @@ func (r *rig) close() error {
 	}
 	if r.pds != nil {
 		r.errs = append(r.errs, r.pds.Close())
+	}
+	if r.redis != nil {
+		r.errs = append(r.errs, r.redis.Close())
 	}
 	if r.proxy != nil {
 		r.errs = append(r.errs, r.proxy.Close())
