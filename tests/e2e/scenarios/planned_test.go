@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
 	"github.com/deepfabric/elasticell-operator/tests/e2e/harness"
 )
 
@@ -118,7 +119,8 @@ func replaceMembers(t *testing.T, c *harness.Cluster) {
 
 // drainNode does what an administrator does before and after maintenance of a node.
 func drainNode(t *testing.T, w *harness.World, c *harness.Cluster) {
-	node := c.NodeOfPod(t, naming.Pod(c.Name, naming.Store, 1))
+	pod := naming.Pod(c.Name, naming.Store, 1)
+	node := c.NodeOfPod(t, pod)
 	on := func() (names []string) {
 		for _, component := range naming.Components() {
 			for _, p := range c.Pods(t, component) {
@@ -131,14 +133,35 @@ func drainNode(t *testing.T, w *harness.World, c *harness.Cluster) {
 	}
 	c.RunPlannedChange(t, "`kubectl drain` of a node, and back", "drain", func() {
 		t.Logf("on %s are %v", node, on())
+		t.Cleanup(func() { w.Kubectl(t, "uncordon", node) })
+		w.Kubectl(t, "cordon", node)
+		awaitReturnedLeader(t, c, pod)
 		began := time.Now()
 		_, err := w.TryRunWithin(changeTimeout, "kubectl", "drain", node, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=5m")
-		t.Cleanup(func() { w.Kubectl(t, "uncordon", node) })
 		require.NoError(t, err)
 		t.Logf("drained after %.1f s", time.Since(began).Seconds())
 		assert.Empty(t, on())
 		w.Kubectl(t, "uncordon", node)
 		c.AwaitReadyWithin(t, changeTimeout)
+	})
+}
+
+// awaitReturnedLeader waits for the worst moment of an eviction: the operator has allowed it, and PD has moved a
+// leader back since.
+func awaitReturnedLeader(t *testing.T, c *harness.Cluster, pod string) {
+	t.Helper()
+	client, id := c.PDClient(t), c.StoreIDs(t)[pod]
+	harness.EventuallyWithin(t, changeTimeout, pod+" may be evicted and leads a cell", func() error {
+		for _, p := range c.Pods(t, naming.Store) {
+			if p.Labels[naming.LabelEvictable] == "" {
+				return fmt.Errorf("%s is not evictable", p.Name)
+			}
+		}
+		cells, err := client.Cells(t.Context())
+		if err == nil && !slices.ContainsFunc(cells, func(cell pdapi.Cell) bool { return cell.IsLedBy(id) }) {
+			err = fmt.Errorf("store %d leads no cell", id)
+		}
+		return err
 	})
 }
 
