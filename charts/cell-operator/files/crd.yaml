@@ -410,6 +410,8 @@ spec:
                                   port on a pod. If this field is not provided, this matches all port names and
                                   numbers.
                                   If present, only traffic on the specified protocol AND port will be matched.
+                                maximum: 2147483647
+                                minimum: -2147483648
                                 x-kubernetes-int-or-string: true
                               protocol:
                                 description: |-

@@ -67,7 +67,7 @@ func finishCRD(in, out string) error {
 	}
 	for _, v := range crd["spec"].(map[string]any)["versions"].([]any) {
 		pruneDescriptions(v.(map[string]any)["schema"], false)
-		tightenPatterns(v.(map[string]any)["schema"])
+		restrictValues(v.(map[string]any)["schema"])
 	}
 	annotations := crd["metadata"].(map[string]any)["annotations"].(map[string]any)
 	maps.Copy(annotations, keepAnnotations)
@@ -103,8 +103,8 @@ const (
 	maxDurationLength = 20
 )
 
-// tightenPatterns restricts the patterns of all quantities and durations, and the range of 32-bit integers.
-func tightenPatterns(node any) {
+// restrictValues restricts the patterns of all quantities and durations, and the range of 32-bit integers.
+func restrictValues(node any) {
 	switch n := node.(type) {
 	case map[string]any:
 		if n["pattern"] == looseQuantityPattern {
@@ -112,18 +112,19 @@ func tightenPatterns(node any) {
 			n["pattern"], n["maxLength"] = strictQuantityPattern, maxQuantityLength
 		}
 		// Kubernetes 1.34 ignores this format. One larger number would keep the operator from reading any cluster.
-		if n["format"] == "int32" {
+		// Integers that may also be strings have 32 bits too, except for quantities.
+		if n["format"] == "int32" || n["x-kubernetes-int-or-string"] == true && n["pattern"] == nil {
 			n["minimum"], n["maximum"] = cmp.Or[any](n["minimum"], math.MinInt32), cmp.Or[any](n["maximum"], math.MaxInt32)
 		}
 		if hasDurationRule(n["x-kubernetes-validations"]) {
 			n["pattern"], n["maxLength"] = durationPattern, maxDurationLength
 		}
 		for _, child := range n {
-			tightenPatterns(child)
+			restrictValues(child)
 		}
 	case []any:
 		for _, child := range n {
-			tightenPatterns(child)
+			restrictValues(child)
 		}
 	}
 }

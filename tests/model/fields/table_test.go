@@ -88,7 +88,7 @@ var table = []field{
 
 	{path: "spec.networkPolicy.clients", a: "[{podSelector: {matchLabels: {app: shop}}}]", b: networkPeers, at: "NetworkPolicy/demo-pods:spec.ingress[1].from", batch: "cluster"},
 	{path: "spec.networkPolicy.ingress", a: "[{ports: [{port: 1000}]}]", b: "[{ports: [{port: 2000, endPort: 3000, protocol: TCP}], from: " + networkPeers + "}]",
-		at: "NetworkPolicy/demo-pods:spec.ingress", batch: "cluster"},
+		bad: "[{ports: [{port: 3000000000}]}]", refusal: "less than or equal to", at: "NetworkPolicy/demo-pods:spec.ingress", batch: "cluster"},
 
 	// Fields of all components.
 	{path: "spec.*.image", a: "image:a", b: "image:b", bad: `""`, refusal: "image is empty", at: container + "image", batch: "program"},
