@@ -37,6 +37,9 @@ type panel struct {
 		Expr         string `json:"expr"`
 		LegendFormat string `json:"legendFormat"`
 	} `json:"targets"`
+	Options struct {
+		SortBy []struct{ DisplayName string } `json:"sortBy"`
+	} `json:"options"`
 	Transformations []struct {
 		Options struct {
 			IndexByName  map[string]int    `json:"indexByName"`

@@ -133,6 +133,12 @@ func (p *picture) drawTable(t *testing.T, panel panel, b box, series []namedSeri
 	columns = slices.DeleteFunc(columns, func(label string) bool {
 		return !slices.ContainsFunc(series, func(s namedSeries) bool { return s.Metric.Has(label) })
 	})
+	for _, label := range columns {
+		if by := panel.Options.SortBy; len(by) > 0 && by[0].DisplayName == options.RenameByName[label] {
+			slices.SortStableFunc(series, func(a, b namedSeries) int { return strings.Compare(a.Metric.Get(label), b.Metric.Get(label)) })
+		}
+	}
+	series = series[:min(len(series), int(b.h-20)/24)] // Grafana scrolls
 	colors := map[string]string{}
 	for _, override := range panel.FieldConfig.Overrides {
 		for _, property := range override.Properties {
@@ -183,7 +189,7 @@ func (p *picture) drawGraph(panel panel, b box, series []namedSeries, start, end
 	plot := b.shrink(62, 0, 4, 22+lines*16)
 	for i, s := range series {
 		y := plot.y + plot.h + 18 + entries[i].line*16
-		p.rectangle(box{entries[i].x, y - 5, 14, 3}, seriesColors[i%len(seriesColors)], 1)
+		p.rectangle(box{entries[i].x, y - 5, 14, 3}, panel.colorOf(i, s.name), 1)
 		p.text(entries[i].x+19, y, "start", fontSize, dim, s.name)
 	}
 
@@ -236,8 +242,21 @@ func (p *picture) drawGraph(panel panel, b box, series []namedSeries, start, end
 			}
 			fmt.Fprintf(&path, "%s%.1f %.1f", command, place(time.UnixMilli(point.T)), height(point.F))
 		}
-		fmt.Fprintf(p, `<path d="%s" fill="none" stroke="%s" stroke-width="1.5"/>`+"\n", path.String(), seriesColors[i%len(seriesColors)])
+		fmt.Fprintf(p, `<path d="%s" fill="none" stroke="%s" stroke-width="1.5"/>`+"\n", path.String(), panel.colorOf(i, s.name))
 	}
+}
+
+// colorOf returns the colour of the i-th series of a graph.
+func (p panel) colorOf(i int, name string) string {
+	for _, override := range p.FieldConfig.Overrides {
+		for _, property := range override.Properties {
+			var color struct{ FixedColor string }
+			if override.Matcher.Options == name && property.ID == "color" && json.Unmarshal(property.Value, &color) == nil {
+				return namedColors[color.FixedColor]
+			}
+		}
+	}
+	return seriesColors[i%len(seriesColors)]
 }
 
 // tickStep returns the distance of at most six marks between 0 and top: 1, 2 or 5, times a power of ten.

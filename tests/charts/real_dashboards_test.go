@@ -5,6 +5,7 @@ package charts
 
 import (
 	"flag"
+	"math"
 	"testing"
 	"time"
 
@@ -19,7 +20,7 @@ import (
 
 var prometheusURL = flag.String("prometheus", "", "the URL of a Prometheus for TestDashboardsOfRealPrometheus")
 
-// TestDashboardsOfRealPrometheus shows both dashboards the last six minutes of a Prometheus. Every panel must have data, or
+// TestDashboardsOfRealPrometheus shows both dashboards the last minute of a Prometheus. Every panel must have data, or
 // say why there is none. Add -pictures to look at them.
 func TestDashboardsOfRealPrometheus(t *testing.T) {
 	if *prometheusURL == "" {
@@ -35,7 +36,7 @@ func TestDashboardsOfRealPrometheus(t *testing.T) {
 				assert.NotEmpty(t, p.evaluate(t, server, end, end, time.Minute), "%s: %s", d.Title, p.Title)
 			}
 		}
-		drawDashboard(t, d, server, end.Add(-6*time.Minute), end)
+		drawDashboard(t, d, server, end.Add(-time.Minute), end)
 	}
 }
 
@@ -52,9 +53,11 @@ func (p realPrometheus) query(t *testing.T, expr string, start, end time.Time, s
 		for name, value := range series.Metric {
 			names[string(name)] = string(value)
 		}
-		points := make([]promql.FPoint, len(series.Values))
-		for i, v := range series.Values {
-			points[i] = promql.FPoint{T: int64(v.Timestamp), F: float64(v.Value)}
+		var points []promql.FPoint
+		for _, v := range series.Values {
+			if !math.IsNaN(float64(v.Value)) { // the quantile of no requests
+				points = append(points, promql.FPoint{T: int64(v.Timestamp), F: float64(v.Value)})
+			}
 		}
 		found = append(found, promql.Series{Metric: labels.FromMap(names), Floats: points})
 	}

@@ -86,7 +86,7 @@ spec:
   template:
     metadata:
       annotations:
-        cell.deepfabric.com/config-hash: "5c38e628dcb99eb6"
+        cell.deepfabric.com/config-hash: "bbf85a20a8a45570"
       labels:
         app.kubernetes.io/instance: cell-operator
         app.kubernetes.io/name: cell-grafana

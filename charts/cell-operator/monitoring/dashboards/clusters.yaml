@@ -88,6 +88,7 @@ panels:
           excludeByName: {Time: true, Value: true}
           indexByName: {severity: 0, alertname: 1, namespace: 2, cluster: 3, store: 4}
           renameByName: {severity: Severity, alertname: Alert, namespace: Namespace, cluster: Cluster, store: Store}
+    options: {sortBy: [{displayName: Severity}]} # critical first
     fieldConfig:
       defaults:
         noValue: No alerts

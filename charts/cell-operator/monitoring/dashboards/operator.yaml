@@ -22,7 +22,13 @@ panels:
       - refId: A
         expr: sum by (result) (rate(cell_operator_sync_duration_seconds_count[$__rate_interval]))
         legendFormat: "{{result}}"
-    fieldConfig: &rate {defaults: {unit: short, min: 0}}
+    fieldConfig:
+      defaults: {unit: short, min: 0}
+      overrides:
+        - {matcher: {id: byName, options: ok}, properties: [{id: color, value: {mode: fixed, fixedColor: green}}]}
+        - {matcher: {id: byName, options: conflict}, properties: [{id: color, value: {mode: fixed, fixedColor: orange}}]}
+        - {matcher: {id: byName, options: error}, properties: [{id: color, value: {mode: fixed, fixedColor: red}}]}
+        - {matcher: {id: byName, options: panic}, properties: [{id: color, value: {mode: fixed, fixedColor: red}}]}
   - id: 2
     title: Clusters that wait for a sync
     description: More than a few for long means that the operator does not keep up.
@@ -31,7 +37,8 @@ panels:
     datasource: *datasource
     targets:
       - refId: A
-        expr: max(workqueue_depth{name="cellcluster"})
+        # The queue of a standby replica holds all clusters until that replica leads.
+        expr: max(workqueue_depth{name="cellcluster"} and on (instance) cell_operator_sync_duration_seconds_count > 0)
         legendFormat: waiting
     fieldConfig: {defaults: {unit: short, decimals: 0, min: 0, custom: {axisSoftMax: 5}}}
   - id: 3
@@ -55,7 +62,7 @@ panels:
       - refId: A
         expr: sum by (code) (rate(cell_operator_api_requests_total[$__rate_interval]))
         legendFormat: "{{code}}"
-    fieldConfig: *rate
+    fieldConfig: {defaults: {unit: short, min: 0}}
   - id: 5
     title: Running replicas, by version
     type: timeseries
