@@ -6,6 +6,7 @@ package pdapi
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -289,4 +290,20 @@ func FuzzDecode(f *testing.F) {
 		_, _ = c.Members(ctx)
 		_, _, _ = c.Leader(ctx)
 	})
+}
+
+// The list of cells is the largest answer that `kubectl cell status` reads.
+func BenchmarkTenThousandCells(b *testing.B) {
+	const cell = `{"meta":{"id":%d,"start":"AAAAAAAAAAA=","end":"QAAAAAAAAAA=","epoch":{"confVer":5,"cellVer":2},"peers":[{"id":100022,"storeID":1},` +
+		`{"id":100023,"storeID":18},{"id":100024,"storeID":19}]},"leader":{"id":100022,"storeID":1},"downPeers":null,"pendingPeers":null}`
+	cells := make([]string, 10_000)
+	for i := range cells {
+		cells[i] = fmt.Sprintf(cell, i+1)
+	}
+	client := newCannedClient(http.StatusOK, `{"code":0,"error":"","value":[`+strings.Join(cells, ",")+`]}`)
+	for b.Loop() {
+		read, err := client.Cells(b.Context())
+		require.NoError(b, err)
+		require.Len(b, read, len(cells))
+	}
 }

@@ -97,10 +97,11 @@ func (c *clusters) notifyWaiters() {
 	c.changed = make(chan struct{})
 }
 
+// stallTimeout ends a wait without progress. There is no limit for the whole wait, since machines differ too much.
+const stallTimeout = 15 * time.Minute
+
 // waitUntil waits until the condition holds.
 func (c *clusters) waitUntil(ctx context.Context, what string, condition func() bool) error {
-	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
-	defer cancel()
 	for {
 		c.mu.Lock()
 		ok, changed, ready := condition(), c.changed, len(c.ready)
@@ -110,6 +111,8 @@ func (c *clusters) waitUntil(ctx context.Context, what string, condition func() 
 		}
 		select {
 		case <-changed:
+		case <-time.After(stallTimeout):
+			return fmt.Errorf("wait until %s: nothing has changed for %v; %d clusters are ready", what, stallTimeout, ready)
 		case <-ctx.Done():
 			return fmt.Errorf("wait until %s: %w; %d clusters are ready", what, ctx.Err(), ready)
 		}

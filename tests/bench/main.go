@@ -123,6 +123,9 @@ func runScenarios(ctx context.Context, s settings, scenarios []scenario) (all []
 			failed = fmt.Errorf("scenario %s: %w", x.name, failed)
 			progress("%v", failed)
 		}
+		for _, f := range figures {
+			progress("%s: %s", f.measure, f.value)
+		}
 		all, err = append(all, figures...), errors.Join(err, failed)
 	}
 	return all, err

@@ -25,12 +25,12 @@ var scenarios = []scenario{
 	{"few", withRig(fewAtOnce)},
 	{"fifty", withRig(fiftyAtOnce)},
 	{"hundreds", withRig(hundredsAtOnce)},
-	{"thousand", withRig(thousandAtOnce)},
 	{"idle", withRig(measureIdle)},
 	{"scheduler", measureScheduling},
 	{"link", measureLink},
 	{"gateway", measureGateway},
 	{"pipelines", measurePipelines},
+	{"thousand", withRig(thousandAtOnce)}, // last, since it takes as long as all others
 }
 
 func scenarioNames() []string {
