@@ -55,7 +55,6 @@ computing() {
 	raced "tool that makes a Kubernetes" tests/cluster ./internal/...
 	raced "stand-in for Elasticell" tests/elasticell ./internal/...
 	raced "model, raced" tests -count=1 -run="^TestUndisturbed$/^($raced_workloads)$" ./model
-	model
 }
 
 # habits tests the programs of the stand-in, and mostly waits for them.
@@ -81,11 +80,17 @@ alone() {
 }
 
 all() {
+	# The model has a clock of its own, so it can use the time in which the other suites wait.
+	hack/when-idle.sh hack/test.sh events model >"$out/model.json" &
+	local model=$!
+	trap 'jobs -p | xargs --no-run-if-empty kill' EXIT
 	(habits && exit "$failed") >"$out/habits.json" &
 	(computing && exit "$failed") || failed=1
 	wait $! || failed=1
 	cat "$out/habits.json"
 	alone
+	wait "$model" || failed=1
+	cat "$out/model.json"
 }
 
 model_all() {

@@ -4,7 +4,7 @@
 #
 # Runs all static checks: formatting, lint, modules, generated files, licence headers,
 # scripts and charts. Changes nothing. If a check fails, the others still run.
-# verify.sh CHECK... runs only the given checks.
+# verify.sh CHECK... runs only the given checks, and verify.sh quick|slow only that part.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -156,8 +156,14 @@ run() {
 }
 
 failed=()
-checks=(layout headers paths docs scripts gofmt generated modules vet staticcheck charts)
-if (($# > 0)); then checks=("$@"); fi
+quick=(layout headers paths docs scripts gofmt modules charts)
+slow=(generated vet staticcheck)
+case ${1:-} in
+"") checks=("${quick[@]}" "${slow[@]}") ;;
+quick) checks=("${quick[@]}") ;;
+slow) checks=("${slow[@]}") ;;
+*) checks=("$@") ;;
+esac
 for check in "${checks[@]}"; do
 	run "$check"
 done

@@ -35,9 +35,10 @@ type simulation struct {
 	readKeys func(ctx context.Context, proxy string, keys [][]byte) error
 }
 
-// simulate runs a test with a running controller. prepare runs before the controller starts.
+// simulate runs a parallel test with a running controller. prepare runs before the controller starts.
 func simulate(t *testing.T, do func(s *simulation), prepare ...func(s *simulation)) {
 	t.Helper()
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := &simulation{API: sim.NewAPI(), t: t, farm: pdtest.NewFarm(), events: &ct.Events{}}
 		s.kubernetes = fakeKubernetes{simulation: s, elasticell: map[string]*fakeElasticell{}, badImages: map[string]bool{}, unschedulable: map[string]bool{}}
