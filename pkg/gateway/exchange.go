@@ -28,6 +28,12 @@ func (s *session) exchangeParts(parts []part) {
 		s.exchangePipelined(parts, deadline)
 		return
 	}
+	if s.g.UpstreamIsRedis && len(parts) == 1 && s.canBatch(&parts[0]) {
+		s.g.batcher.read(s, &parts[0], deadline)
+		s.retryPart(&parts[0], deadline)
+		s.readsLargeValues = len(parts[0].reply) > maxBatchedSize
+		return
+	}
 	got := 0
 	for i := range parts {
 		p := &parts[i]
@@ -59,6 +65,10 @@ func (s *session) exchangeParts(parts []part) {
 	for i := range parts {
 		s.retryPart(&parts[i], deadline)
 	}
+}
+
+func (s *session) canBatch(p *part) bool {
+	return p.access == reads && len(p.request) <= maxBatchedSize && !s.readsLargeValues
 }
 
 // receiveReply reads the reply to a part. If the part has to be sent again, it remains without a reply.

@@ -61,6 +61,7 @@ type Gateway struct {
 	Config
 	started time.Time
 	pool    *pool
+	batcher *batcher
 	metrics *metrics
 
 	memory   atomic.Int64
@@ -75,6 +76,7 @@ type Gateway struct {
 // New returns a gateway and registers its metrics.
 func New(c Config, registry prometheus.Registerer) *Gateway {
 	g := &Gateway{Config: c, started: time.Now(), pool: &pool{addr: c.Upstream, limit: c.MaxUpstreamConnections}, sessions: map[int64]*session{}}
+	g.batcher = newBatcher(g.pool)
 	g.metrics = newMetrics(registry, g)
 	return g
 }

@@ -30,6 +30,8 @@ type session struct {
 	identity identity
 	// inTransaction is set between MULTI and EXEC, see trackTransaction.
 	inTransaction bool
+	// readsLargeValues keeps the client out of batches, which it would slow down for the others.
+	readsLargeValues bool
 
 	parser parser
 	buffer []byte

@@ -66,6 +66,7 @@ func measureGateway(ctx context.Context, _ settings) ([]figure, error) {
 		return nil, err
 	}
 	for _, words := range [][]string{
+		{gateway, "--upstream=127.0.0.1:7000", "--listen=127.0.0.1:7006"},
 		{"haproxy", "-db", "-f", "haproxy.cfg"}, {"nutcracker", "-c", "twemproxy.yml", "-m", "16384"}, {"stunnel", "stunnel.conf"},
 	} {
 		if err := started.start(ctx, dir, words[0], words[1:]...); err != nil {
@@ -73,7 +74,7 @@ func measureGateway(ctx context.Context, _ settings) ([]figure, error) {
 		}
 	}
 	plain := []route{
-		{name: "gateway", address: "127.0.0.1:7001"}, {name: "directly", address: "127.0.0.1:7000"},
+		{name: "gateway", address: "127.0.0.1:7001"}, {name: "as for Elasticell", address: "127.0.0.1:7006"}, {name: "directly", address: "127.0.0.1:7000"},
 		{name: "HAProxy", address: "127.0.0.1:7002"}, {name: "twemproxy", address: "127.0.0.1:7003"},
 	}
 	secure := []route{
