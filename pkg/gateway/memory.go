@@ -9,6 +9,8 @@ import "errors"
 const (
 	// idleBufferSize is the size of the input buffer of a silent client, activeBufferSize the minimum for an active client.
 	idleBufferSize, activeBufferSize = 512, 16 << 10
+	// maxPipelineBufferSize is how far the input buffer grows to hold more requests of a pipeline.
+	maxPipelineBufferSize = 256 << 10
 	// freeMemory is what a client may use without a reservation. So small requests succeed whatever other clients do.
 	freeMemory = 80 << 10
 	// maxKeptMemory is the most that a client keeps between requests.
@@ -55,6 +57,18 @@ func (s *session) reserveForReplies(size int) error {
 	return s.reserveMemory(size + 2*max(size-maxKeptMemory, 0))
 }
 
+// growBuffer gives the input buffer a new size, or returns errMemory.
+func (s *session) growBuffer(size int) error {
+	if err := s.reserveMemory(size - len(s.buffer)); err != nil {
+		return err
+	}
+	s.buffer = append(make([]byte, 0, size), s.buffer[:s.to]...)[:size]
+	return nil
+}
+
+// isShortOfMemory reports whether clients must do without memory that only makes them faster.
+func (g *Gateway) isShortOfMemory() bool { return g.memory.Load() > g.MaxMemory/2 }
+
 // releaseMemory returns all reserved memory.
 func (s *session) releaseMemory() {
 	if s.reserved > 0 {
@@ -67,7 +81,7 @@ func (s *session) releaseMemory() {
 func (s *session) recycleBuffers() {
 	clear(s.waves)
 	s.planned = 0
-	if s.reserved > maxKeptMemory || s.reserved > 0 && s.g.memory.Load() > s.g.MaxMemory/2 {
+	if s.reserved > maxKeptMemory || s.reserved > 0 && s.g.isShortOfMemory() {
 		s.freeBuffers(activeBufferSize)
 	}
 }

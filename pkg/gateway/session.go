@@ -140,6 +140,7 @@ func (s *session) readRequests() error {
 
 // readMore reads more input. It may move the buffer's contents, so no request may refer to the buffer.
 func (s *session) readMore() error {
+	wasFull := s.to == len(s.buffer)
 	if s.from > 0 {
 		s.to = copy(s.buffer, s.buffer[s.from:s.to])
 		s.from = 0
@@ -147,11 +148,12 @@ func (s *session) readMore() error {
 	if size := max(s.needed, s.to+1); size > len(s.buffer) {
 		// Grow to at most twice the received size, so that clients cannot allocate memory by merely
 		// announcing a large request. Grow by at least a quarter, so that many short arguments cause few copies.
-		size = max(min(size, 2*s.to), s.to+s.to/4, activeBufferSize)
-		if err := s.reserveMemory(size - len(s.buffer)); err != nil {
+		if err := s.growBuffer(max(min(size, 2*s.to), s.to+s.to/4, activeBufferSize)); err != nil {
 			return err
 		}
-		s.buffer = append(make([]byte, 0, size), s.buffer[:s.to]...)[:size]
+	} else if wasFull && 2*len(s.buffer) <= maxPipelineBufferSize && s.isAuthenticated() && !s.g.isShortOfMemory() {
+		// Only requests that are read together run at the same time. Without the memory, the client is merely slower.
+		_ = s.growBuffer(max(2*len(s.buffer), activeBufferSize))
 	}
 	for {
 		now := time.Now()
