@@ -9,8 +9,9 @@ import "errors"
 const (
 	// idleBufferSize is the size of the input buffer of a silent client, activeBufferSize the minimum for an active client.
 	idleBufferSize, activeBufferSize = 512, 16 << 10
-	// maxPipelineBufferSize is how far the input buffer grows to hold more requests of a pipeline.
-	maxPipelineBufferSize = 256 << 10
+	// maxPipelineBufferSize is how far the input buffer grows to hold more requests of a pipeline. It leaves most of
+	// freeMemory for the replies.
+	maxPipelineBufferSize = 32 << 10
 	// freeMemory is what a client may use without a reservation. So small requests succeed whatever other clients do.
 	freeMemory = 80 << 10
 	// maxKeptMemory is the most that a client keeps between requests.
@@ -66,9 +67,6 @@ func (s *session) growBuffer(size int) error {
 	return nil
 }
 
-// isShortOfMemory reports whether clients must do without memory that only makes them faster.
-func (g *Gateway) isShortOfMemory() bool { return g.memory.Load() > g.MaxMemory/2 }
-
 // releaseMemory returns all reserved memory.
 func (s *session) releaseMemory() {
 	if s.reserved > 0 {
@@ -81,7 +79,7 @@ func (s *session) releaseMemory() {
 func (s *session) recycleBuffers() {
 	clear(s.waves)
 	s.planned = 0
-	if s.reserved > maxKeptMemory || s.reserved > 0 && s.g.isShortOfMemory() {
+	if s.reserved > maxKeptMemory || s.reserved > 0 && s.g.memory.Load() > s.g.MaxMemory/2 {
 		s.freeBuffers(activeBufferSize)
 	}
 }

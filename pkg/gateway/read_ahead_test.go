@@ -16,7 +16,7 @@ import (
 // Only requests that are read together run at the same time, so the input buffer must grow with a client's pipelines.
 func TestPipelinesAreReadWhole(t *testing.T) {
 	const length, warmUp = 16, 3
-	for _, size := range []int{100, 10_000} {
+	for _, size := range []int{100, 2000} {
 		client, server := net.Pipe()
 		defer client.Close()
 		pipeline := bytes.Repeat(appendRequest(nil, newCall("set", []byte("key"), make([]byte, size))...), length)
@@ -31,5 +31,6 @@ func TestPipelinesAreReadWhole(t *testing.T) {
 			require.NoError(t, s.readRequests())
 		}
 		assert.Equal(t, length, len(s.tasks), "requests that are read together, with values of %d bytes", size)
+		assert.Zero(t, s.reserved, "a pipeline of small requests must not depend on the memory that others leave")
 	}
 }

@@ -30,7 +30,7 @@ type session struct {
 	identity identity
 	// inTransaction is set between MULTI and EXEC, see trackTransaction.
 	inTransaction bool
-	// readsLargeValues keeps the client out of batches, which it would slow down for the others.
+	// readsLargeValues keeps the client out of all later batches, which it could slow down for the others.
 	readsLargeValues bool
 
 	parser parser
@@ -151,7 +151,7 @@ func (s *session) readMore() error {
 		if err := s.growBuffer(max(min(size, 2*s.to), s.to+s.to/4, activeBufferSize)); err != nil {
 			return err
 		}
-	} else if wasFull && 2*len(s.buffer) <= maxPipelineBufferSize && s.isAuthenticated() && !s.g.isShortOfMemory() {
+	} else if wasFull && 2*len(s.buffer) <= maxPipelineBufferSize && s.isAuthenticated() {
 		// Only requests that are read together run at the same time. Without the memory, the client is merely slower.
 		_ = s.growBuffer(max(2*len(s.buffer), activeBufferSize))
 	}
