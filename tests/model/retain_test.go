@@ -86,6 +86,7 @@ func TestChangeToRetainedClaims(t *testing.T) {
 func TestVolumeOfDeletedClaimIsRetained(t *testing.T) {
 	runAtRest(t, &Workload{Name: "retain", MaxSpares: 1, Spec: func(s *spec) { s.PVReclaimPolicy = corev1.PersistentVolumeReclaimDelete }}, func(r *Run) {
 		deleteObject[corev1.PersistentVolumeClaim](r, "data-demo-store-1", nil)
+		r.advance(1) // or the operator may see the edit before the deletion
 		r.EditSpec(func(s *spec) { s.PVReclaimPolicy = corev1.PersistentVolumeReclaimRetain })
 		r.advance(1)
 		r.checkVolumesAreRetained()
