@@ -69,6 +69,11 @@ func (s *sources) ConfigMap(namespace, name string) *corev1.ConfigMap {
 	return objectOrNil(s.scope(namespace).kube.Core().V1().ConfigMaps().Lister().ConfigMaps(namespace).Get(name))
 }
 
+// Budget implements observed.Source.
+func (s *sources) Budget(namespace, name string) *policyv1.PodDisruptionBudget {
+	return objectOrNil(s.scope(namespace).budgets.Policy().V1().PodDisruptionBudgets().Lister().PodDisruptionBudgets(namespace).Get(name))
+}
+
 // Budgets implements observed.Source.
 func (s *sources) Budgets(namespace string) []*policyv1.PodDisruptionBudget {
 	budgets, err := s.scope(namespace).budgets.Policy().V1().PodDisruptionBudgets().Lister().PodDisruptionBudgets(namespace).List(labels.Everything())

@@ -31,6 +31,7 @@ type Source interface {
 	NetworkPolicy(namespace, name string) *networkingv1.NetworkPolicy
 	Service(namespace, name string) *corev1.Service
 	ConfigMap(namespace, name string) *corev1.ConfigMap
+	Budget(namespace, name string) *policyv1.PodDisruptionBudget
 	// Budgets returns all disruption budgets in a namespace.
 	Budgets(namespace string) []*policyv1.PodDisruptionBudget
 	// Pods and Claims return all objects with a cluster's labels, in any order.
@@ -76,11 +77,11 @@ func Build(source Source, object *v1alpha1.CellCluster, state *pdstate.Snapshot,
 			}
 		}
 	}
-	c.addBudgets(source.Budgets(ns))
 	c.addPods(source.Pods(ns, name))
 	c.addClaims(source.Claims(ns, name))
 	c.addVolumes(source)
 	c.addNodes(source)
+	c.addBudgets(source)
 	c.markRelocatedStores()
 	c.markPodsToRemount()
 	c.markOldSpecs()
@@ -115,15 +116,21 @@ func (s *MemberSet) addMissingClass(source Source, classInSpec *string) {
 	}
 }
 
-func (c *Cluster) addBudgets(budgets []*policyv1.PodDisruptionBudget) {
+func (c *Cluster) addBudgets(source Source) {
 	own := []string{naming.EvictableBudget(c.Object.Name)}
 	for _, component := range naming.Components() {
 		own = append(own, naming.Workload(c.Object.Name, component))
 	}
-	for _, b := range budgets {
-		if slices.Contains(own, b.Name) {
-			c.Budgets[b.Name] = b
-		} else {
+	for _, name := range own {
+		if b := source.Budget(c.Object.Namespace, name); b != nil {
+			c.Budgets[name] = b
+		}
+	}
+	if !c.hasCordonedOrTaintedNode() {
+		return // a namespace may hold thousands of budgets
+	}
+	for _, b := range source.Budgets(c.Object.Namespace) {
+		if !slices.Contains(own, b.Name) {
 			c.OtherBudgets = append(c.OtherBudgets, b)
 		}
 	}

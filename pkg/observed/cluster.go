@@ -44,7 +44,8 @@ type Cluster struct {
 	// Services and Budgets hold the cluster's own objects by name.
 	Services map[string]*corev1.Service
 	Budgets  map[string]*policyv1.PodDisruptionBudget
-	// OtherBudgets are the other disruption budgets in the namespace.
+	// OtherBudgets are the other disruption budgets in the namespace. They only matter for evictions, so they are read
+	// only if a node of the cluster is cordoned or tainted.
 	OtherBudgets []*policyv1.PodDisruptionBudget
 	// NetworkPolicy is nil if absent.
 	NetworkPolicy *networkingv1.NetworkPolicy

@@ -39,6 +39,7 @@ func TestEvictionRefused(t *testing.T) {
 				Spec:       policyv1.PodDisruptionBudgetSpec{Selector: test.selector},
 			})
 			v := f.Observe(c, PDState(c))
+			assert.Equal(t, test.cordoned, len(v.OtherBudgets) > 0, "other budgets are read only when they matter")
 			if test.message == "" {
 				assert.Empty(t, v.EvictionRefused())
 			} else {

@@ -37,6 +37,10 @@ func (s source) Service(ns, name string) *corev1.Service { return s.f.Services.G
 
 func (s source) ConfigMap(ns, name string) *corev1.ConfigMap { return s.f.ConfigMaps.Get(ns, name) }
 
+func (s source) Budget(ns, name string) *policyv1.PodDisruptionBudget {
+	return s.f.Budgets.Get(ns, name)
+}
+
 func (s source) Budgets(ns string) []*policyv1.PodDisruptionBudget { return s.f.Budgets.List(ns, "") }
 
 // Pods returns pods as the operator's caches store them.
