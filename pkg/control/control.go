@@ -28,6 +28,7 @@ type Object interface {
 	comparable
 	metav1.Object
 	runtime.Object
+	Marshal() ([]byte, error) // to protobuf
 }
 
 // Applier writes objects that the operator owns as a whole.

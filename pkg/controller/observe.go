@@ -34,9 +34,11 @@ func (o *Options) observe(
 			*class = &o.DefaultStorageClass
 		}
 	}
-	v := observed.Build(source, own, state, cmp.Or(own.Spec.LauncherImage, o.LauncherImage), now)
-	v.OperatorNamespace, v.DrainTaints = o.OperatorNamespace, o.DrainTaints
-	return v
+	return observed.Build(source, own, state, observed.Settings{
+		LauncherImage:     cmp.Or(own.Spec.LauncherImage, o.LauncherImage),
+		OperatorNamespace: o.OperatorNamespace,
+		DrainTaints:       o.DrainTaints,
+	}, now)
 }
 
 // ObserveObjects returns a cluster as a controller with these options would observe it if its caches held the given

@@ -8,31 +8,40 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
-// Hash returns a short hash of a value's JSON encoding.
-func Hash(value any) string {
-	text, err := json.Marshal(value)
+// Hash returns a short hash of an object. Each sync hashes all objects of a cluster, so Hash uses their protobuf
+// encoding, which is much cheaper than JSON. A new version of k8s.io/api may change the hash. The objects are
+// then applied once more, which restarts nothing.
+func Hash(object interface{ Marshal() ([]byte, error) }) string {
+	return hashEncoding(object.Marshal())
+}
+
+func hashEncoding(data []byte, err error) string {
 	if err != nil {
 		// All callers pass types of the Kubernetes API, and all of those can be encoded.
-		panic(fmt.Sprintf("hash %T: %v", value, err))
+		panic(fmt.Sprintf("encode an object for its hash: %v", err))
 	}
-	sum := sha256.Sum256(text)
+	sum := sha256.Sum256(data)
 	return hex.EncodeToString(sum[:10])
 }
 
 // setRestartHash annotates a template with the hash of everything that requires a restart when it changes.
 // The hash excludes the operator's image, the launcher's resources, and the annotation that only repeats a
-// part of the plan.
+// part of the plan. The hash must outlast versions of k8s.io/api, so it uses JSON, which omits new fields.
 func setRestartHash(t *corev1.PodTemplateSpec) {
-	bare := t.DeepCopy()
-	copyLauncherSettings(bare, &corev1.Container{})
+	bare := *t
+	bare.Annotations = maps.Clone(t.Annotations)
+	bare.Spec.InitContainers, bare.Spec.Containers = slices.Clone(t.Spec.InitContainers), slices.Clone(t.Spec.Containers)
+	copyLauncherSettings(&bare, &corev1.Container{})
 	delete(bare.Annotations, naming.AnnotationHeartbeat)
-	hash := Hash(bare)
+	hash := hashEncoding(json.Marshal(&bare))
 	t.Annotations = mergeMaps(t.Annotations, map[string]string{naming.AnnotationRestartHash: hash})
 }
 

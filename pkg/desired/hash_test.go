@@ -193,8 +193,11 @@ func TestIsUpToDate(t *testing.T) {
 }
 
 func TestHash(t *testing.T) {
-	assert.Equal(t, Hash(map[string]any{"a": 1, "b": []int{2}}), Hash(map[string]any{"b": []int{2}, "a": 1}))
-	assert.NotEqual(t, Hash("1"), Hash(1))
-	assert.Len(t, Hash(nil), 20)
-	assert.Panics(t, func() { Hash(func() {}) })
+	config := &corev1.ConfigMap{Data: map[string]string{"a": "1", "b": "2", "c": "3", "d": "4"}}
+	hash := Hash(config)
+	for range 20 {
+		assert.Equal(t, hash, Hash(config.DeepCopy()), "the order of a map does not change the hash")
+	}
+	config.Data["d"] = "5"
+	assert.NotEqual(t, hash, Hash(config), "a value changes the hash")
 }

@@ -107,8 +107,10 @@ func containerEnv(c *v1alpha1.CellCluster, component componentParts) []corev1.En
 // escapeVariableReferences escapes $(NAME) and $$, which Kubernetes would otherwise expand in the values of
 // environment variables.
 func escapeVariableReferences(text string) string {
-	return strings.NewReplacer("$$", "$$$$", "$(", "$$(").Replace(text)
+	return variableEscaper.Replace(text)
 }
+
+var variableEscaper = strings.NewReplacer("$$", "$$$$", "$(", "$$(")
 
 func envVarFromField(name, path string) corev1.EnvVar {
 	return corev1.EnvVar{Name: name, ValueFrom: &corev1.EnvVarSource{

@@ -52,14 +52,14 @@ type Source interface {
 
 // Build reads everything about a cluster once. The object must be a copy with defaults filled in. The state
 // may be nil.
-func Build(source Source, object *v1alpha1.CellCluster, state *pdstate.Snapshot, launcherImage string, now time.Time) *Cluster {
+func Build(source Source, object *v1alpha1.CellCluster, state *pdstate.Snapshot, settings Settings, now time.Time) *Cluster {
 	ns, name := object.Namespace, object.Name
 	c := &Cluster{
-		Now:           now,
-		Object:        object,
-		LauncherImage: launcherImage,
-		PD:            MemberSet{Component: naming.PD, cluster: name, StatefulSet: source.StatefulSet(ns, naming.Workload(name, naming.PD))},
-		Store:         MemberSet{Component: naming.Store, cluster: name, StatefulSet: source.StatefulSet(ns, naming.Workload(name, naming.Store))},
+		Now:      now,
+		Object:   object,
+		Settings: settings,
+		PD:       MemberSet{Component: naming.PD, cluster: name, StatefulSet: source.StatefulSet(ns, naming.Workload(name, naming.PD))},
+		Store:    MemberSet{Component: naming.Store, cluster: name, StatefulSet: source.StatefulSet(ns, naming.Workload(name, naming.Store))},
 		Proxy: Proxies{
 			Deployment: source.Deployment(ns, naming.Workload(name, naming.Proxy)),
 			Autoscaler: source.Autoscaler(ns, naming.Workload(name, naming.Proxy)),
@@ -126,7 +126,7 @@ func (c *Cluster) addBudgets(source Source) {
 			c.Budgets[name] = b
 		}
 	}
-	if !c.hasCordonedOrTaintedNode() {
+	if !slices.ContainsFunc(c.allPods(), c.IsOnCordonedNode) {
 		return // a namespace may hold thousands of budgets
 	}
 	for _, b := range source.Budgets(c.Object.Namespace) {

@@ -19,6 +19,16 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/serving"
 )
 
+// Settings are the operator's own settings that decisions depend on.
+type Settings struct {
+	// LauncherImage is the image from which new pods install their launcher.
+	LauncherImage string
+	// OperatorNamespace is the namespace of the operator's own pod, or "" if it runs outside of Kubernetes.
+	OperatorNamespace string
+	// DrainTaints are the keys of additional taints that count as a cordon.
+	DrainTaints []string
+}
+
 // Cluster is the state of one cluster at one moment. Do not modify its objects: they belong to the informers'
 // caches.
 type Cluster struct {
@@ -26,11 +36,7 @@ type Cluster struct {
 	Now time.Time
 	// Object is a copy of the CellCluster with defaults filled in. All users of the Cluster share it.
 	Object *v1alpha1.CellCluster
-	// LauncherImage is the image from which new pods install their launcher.
-	LauncherImage string
-
-	// OperatorNamespace is the namespace of the operator's own pod, or "" if it runs outside of Kubernetes.
-	OperatorNamespace string
+	Settings
 
 	// PD and Store are the components whose members have volumes.
 	PD, Store MemberSet
@@ -45,7 +51,7 @@ type Cluster struct {
 	Services map[string]*corev1.Service
 	Budgets  map[string]*policyv1.PodDisruptionBudget
 	// OtherBudgets are the other disruption budgets in the namespace. They only matter for evictions, so they are read
-	// only if a node of the cluster is cordoned or tainted.
+	// only if a pod of the cluster is on a cordoned node.
 	OtherBudgets []*policyv1.PodDisruptionBudget
 	// NetworkPolicy is nil if absent.
 	NetworkPolicy *networkingv1.NetworkPolicy
@@ -55,8 +61,6 @@ type Cluster struct {
 	// Nodes holds the nodes of the cluster's pods and volumes by name. It is empty if the operator may not
 	// read nodes.
 	Nodes map[string]*corev1.Node
-	// DrainTaints are the keys of additional taints that count as a cordon.
-	DrainTaints []string
 	// DomainCounts is the number of distinct values of each topology key across all nodes, up to MaxDomains.
 	DomainCounts map[string]int
 	// Volumes holds the volumes of the cluster's claims by name. It is empty if the operator may not read

@@ -27,15 +27,6 @@ func (c *Cluster) IsOnCordonedNode(p *corev1.Pod) bool {
 	}))
 }
 
-func (c *Cluster) hasCordonedOrTaintedNode() bool {
-	for _, n := range c.Nodes {
-		if n != nil && (n.Spec.Unschedulable || len(n.Spec.Taints) > 0) {
-			return true
-		}
-	}
-	return false
-}
-
 // EvictionRefused names a pod on a cordoned node that Kubernetes will never evict, because both the
 // operator's and another disruption budget cover it. It returns "" if there is none.
 func (c *Cluster) EvictionRefused() string {

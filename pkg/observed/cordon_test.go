@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -34,6 +35,7 @@ func TestEvictionRefused(t *testing.T) {
 			f := SettledFakes(c)
 			node := Node("node-1")
 			node.Spec.Unschedulable = test.cordoned
+			node.Spec.Taints = []corev1.Taint{{Key: "dedicated", Effect: corev1.TaintEffectNoSchedule}}
 			f.Add(node, &policyv1.PodDisruptionBudget{
 				ObjectMeta: metav1.ObjectMeta{Namespace: Namespace, Name: "everything"},
 				Spec:       policyv1.PodDisruptionBudgetSpec{Selector: test.selector},

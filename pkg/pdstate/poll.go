@@ -19,7 +19,7 @@ func Fetch(ctx context.Context, client pdapi.Client, last *Snapshot, limit time.
 }
 
 // nextSnapshot polls a PD once. It builds the next snapshot from the answer and the last snapshot, which may
-// be nil. An idle cluster takes three requests.
+// be nil. An idle cluster takes four requests, of which one verifies PD's identity.
 func nextSnapshot(ctx context.Context, client pdapi.Client, t Target, last *Snapshot, now time.Time) *Snapshot {
 	next, err := queryPD(ctx, client, t, last, now)
 	if err == nil {

@@ -128,7 +128,7 @@ func (f *Fakes) Objects() []runtime.Object {
 func (f *Fakes) Observe(c *v1alpha1.CellCluster, state *pdstate.Snapshot) *observed.Cluster {
 	own := c.DeepCopy()
 	v1alpha1.SetDefaults(own)
-	return observed.Build(source{f}, own, state, LauncherImage, Now())
+	return observed.Build(source{f}, own, state, observed.Settings{LauncherImage: LauncherImage}, Now())
 }
 
 // Writes returns all writes so far in order, as "verb Kind name". An apply that changes nothing is not a
