@@ -31,12 +31,14 @@ func Operations() []manager.Operation {
 		// Without a leader no check can ask PD, so each of the other PDs must pass a health check right before the restart.
 		{
 			Name: "RestartLeaderlessPD", Kind: manager.Repairing, Next: pd.NextRemediation, Run: pd.RunRemediation,
+			Conditions: manager.Conditions{Start: checks{manager.CanReschedule}},
 		},
 
 		// Replace lost stores. This disturbs no running store: a spare takes the replicas, the old store becomes a
 		// tombstone, and its pod gets a new volume.
 		{
-			Name: "RecreateStore", Kind: manager.Replacing, Next: store.NextRecreation, Run: departures.Run, // of a tombstone
+			Name: "RecreateStore", Kind: manager.Replacing, Next: store.NextRecreation, Run: departures.Run,
+			Conditions: manager.Conditions{Start: checks{store.StoresKnown, store.ReplacedStoreIsTombstone}},
 		},
 		{
 			Name: "KeepReturnedStore", Kind: manager.Replacing, Next: store.NextReturn, Run: departures.Run,
@@ -51,6 +53,7 @@ func Operations() []manager.Operation {
 		},
 		{
 			Name: "AddSpareStore", Kind: manager.Replacing, Next: store.NextSpare, Run: departures.Run,
+			Conditions: manager.Conditions{Start: checks{store.OldVolumeDeleted}},
 		},
 
 		// Finish what has begun. A change of PD's members has conditions for each step instead of the whole: a PD stops or

@@ -26,4 +26,9 @@ func VolumeStays(_ *observed.Cluster, m *observed.Member) string {
 }
 
 // CanReschedule requires that a member's pod could start again once stopped.
-func CanReschedule(c *observed.Cluster, m *observed.Member) string { return c.CannotReschedule(m) }
+func CanReschedule(c *observed.Cluster, m *observed.Member) string {
+	if m == nil || m.Pod == nil {
+		return "" // the step stops no pod
+	}
+	return c.CannotReschedule(m)
+}

@@ -36,7 +36,7 @@ func readyMembers(c *observed.Cluster) []*observed.Member {
 // while its process survives, for example when it stalls for longer than its lease, never campaigns again. If
 // that happens to all PDs, only a restart helps. PDs that have failed for good do not prevent the restart: it
 // may cost the quorum for a moment, but a quorum without a leader is of no use.
-func NextRemediation(c *observed.Cluster, _ *manager.Conditions) *manager.Step {
+func NextRemediation(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 	if c.PD.StatefulSet == nil || c.PDState == nil || !errors.Is(c.PDState.Err, pdapi.ErrNoLeader) {
 		return nil
 	}
@@ -58,7 +58,7 @@ func NextRemediation(c *observed.Cluster, _ *manager.Conditions) *manager.Step {
 	stableSince, obstacle := c.PDState.FailedSince, ""
 	var target *observed.Member
 	for _, m := range serving {
-		why := c.CannotReschedule(m)
+		why := when.Start.WhyNot(c, m)
 		obstacle = cmp.Or(why, obstacle)
 		// Pods that started later have had their turn.
 		if !m.ClaimTerminating() && why == "" && (target == nil || observed.StartedAt(m.Pod).Before(observed.StartedAt(target.Pod))) {

@@ -51,6 +51,24 @@ func wouldLoseVolume(m *observed.Member) bool {
 	return m.ClaimTerminating() && (m.Store != nil || m.ClaimDeletedByUser())
 }
 
+// ReplacedStoreIsTombstone requires that PD lists the store that is being replaced as a tombstone.
+func ReplacedStoreIsTombstone(c *observed.Cluster, m *observed.Member) string {
+	id := replacedStoreID(c, m)
+	if s := c.PDState.Store(id); id == 0 || s == nil || s.State != pdapi.Tombstone {
+		return "the store is not a tombstone"
+	}
+	return ""
+}
+
+// OldVolumeDeleted requires that a new store does not get the volume of a removed store. The volume manager deletes
+// such a volume.
+func OldVolumeDeleted(_ *observed.Cluster, m *observed.Member) string {
+	if m.IsRetired() || m.ClaimTerminating() {
+		return fmt.Sprintf("volume claim %s of a removed store must be deleted first", m.Claim.Name)
+	}
+	return ""
+}
+
 // NoPDReplaced requires that no PD is being replaced.
 func NoPDReplaced(c *observed.Cluster, _ *observed.Member) string {
 	if r := desired.PDReplacementFrom(c.StartConfigMap); r != nil {

@@ -10,7 +10,6 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
-	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
 )
 
 // A store is replaced in place, with a new volume and a new store ID. There are three reasons for it: a user asks for
@@ -46,18 +45,12 @@ func NextReplacementInProgress(c *observed.Cluster, _ *manager.Conditions) *mana
 }
 
 // NextRecreation deletes the claim and the pod of a replaced store, so that the StatefulSet recreates both.
-func NextRecreation(c *observed.Cluster, _ *manager.Conditions) *manager.Step {
-	if c.StoresUnknown() != "" {
-		return nil
-	}
+func NextRecreation(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 	for _, m := range c.Store.Wanted() {
-		id := m.BeingReplaced()
-		if id == 0 {
-			id = unmarkedTombstone(c, m)
-		}
-		if s := c.PDState.Store(id); id == 0 || s == nil || s.State != pdapi.Tombstone {
+		if when.Start.WhyNot(c, m) != "" {
 			continue
 		}
+		id := replacedStoreID(c, m)
 		switch {
 		case m.ClaimTerminating() && m.Store != nil:
 			// A new store has started on the terminating volume. It is drained first, like any store whose claim is deleted.
@@ -71,6 +64,14 @@ func NextRecreation(c *observed.Cluster, _ *manager.Conditions) *manager.Step {
 		}
 	}
 	return nil
+}
+
+// replacedStoreID returns the ID of the store whose volume a member is to give up, or 0.
+func replacedStoreID(c *observed.Cluster, m *observed.Member) uint64 {
+	if id := m.BeingReplaced(); id != 0 {
+		return id
+	}
+	return unmarkedTombstone(c, m)
 }
 
 // unmarkedTombstone returns the ID of a tombstone whose data is still on a member's volume although the claim

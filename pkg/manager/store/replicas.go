@@ -4,8 +4,6 @@
 package store
 
 import (
-	"fmt"
-
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
@@ -30,7 +28,7 @@ func DecideReplicas(c *observed.Cluster) (replicas int32, wait manager.Cause) {
 		want = max(want, replicasWithData(c))
 		if blocked := manager.FirstBlockedOrdinal(&c.Store, have, want); blocked < want {
 			return blocked, manager.Cause{Reason: v1alpha1.ReasonWaitingForVolume,
-				Message: fmt.Sprintf("waiting to add stores: volume claim %s of a removed store must be deleted first", c.Store.Member(blocked).Claim.Name)}
+				Message: "waiting to add stores: " + OldVolumeDeleted(c, c.Store.Member(blocked))}
 		}
 		return want, manager.Cause{}
 	case c.PDUnavailable() != "":

@@ -21,11 +21,11 @@ func spareCount(c *observed.Cluster) int32 {
 }
 
 // NextSpare adds a spare.
-func NextSpare(c *observed.Cluster, _ *manager.Conditions) *manager.Step {
+func NextSpare(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 	why := SpareReason(c)
 	next := c.Store.Next()
-	if why == "" || next.IsRetired() || next.ClaimTerminating() {
-		return nil // the volume manager deletes the volume of the removed store first
+	if why == "" || when.Start.WhyNot(c, next) != "" {
+		return nil
 	}
 	return replacement.step(next, addSpare, "adding spare store %s: %s", next.Name, why)
 }

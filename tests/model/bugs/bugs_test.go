@@ -55,7 +55,7 @@ func requireCaught(t *testing.T, b Bug) {
 	if b.Unit != "" {
 		in, dir = repositoryRoot(t), b.Unit
 	}
-	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-overlay="+overlay, "-o", program, "./"+dir)
+	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-overlay="+overlay, "-o", program, "./"+dir)
 	build.Dir = in
 	out, err := build.CombinedOutput()
 	require.NoError(t, err, "the bug does not compile:\n%s", out)
