@@ -11,7 +11,7 @@ import (
 
 // Operations returns everything that disrupts members, or might, in order of precedence. Only the first operation of a
 // cluster that has something to do acts. Start must hold before an operation begins, and Always also while it is under
-// way. Both are checked again on a fresh answer from PD right before the point of no return, and Commit besides.
+// way. Right before the point of no return, Start, Always and Commit must all hold on a fresh answer from PD.
 // Voluntary operations begin only when spec.updatePolicy allows it.
 func Operations() []manager.Operation {
 	type checks = manager.Checks
@@ -44,7 +44,7 @@ func Operations() []manager.Operation {
 			Name: "KeepReturnedStore", Kind: manager.Replacing, Next: store.NextReturn, Run: departures.Run,
 		},
 		{
-			Name: "TombstoneLostStore", Kind: manager.Replacing, Next: store.NextLostTombstone, Run: departures.Run,
+			Name: "TombstoneLostStore", Kind: manager.Replacing, Next: store.NextLostTombstone, Run: departures.Run, Prepares: true,
 			Conditions: manager.Conditions{Commit: checks{store.DrainedWithoutReport}},
 		},
 		{
@@ -65,25 +65,26 @@ func Operations() []manager.Operation {
 			Name: "FinishPDChange", Kind: manager.Scaling, Next: pd.NextChangeInProgress, Run: pd.RunChange,
 		},
 		{
-			Name: "DrainStoreAgain", Kind: manager.Scaling, Next: store.NextRepeatedDrain, Run: departures.Run,
+			Name: "DrainStoreAgain", Kind: manager.Scaling, Next: store.NextRepeatedDrain, Run: departures.Run, Prepares: true,
 			Conditions: manager.Conditions{Start: checks{manager.ClusterHealthy, store.OthersHaveRoom}, Commit: checks{store.LeadersMoved}},
 		},
 		{
-			Name: "FinishStoreRemoval", Kind: manager.Scaling, Next: store.NextRemovalInProgress, Run: departures.Run,
+			// Also removes an unused store, without full health or an update window.
+			Name: "FinishStoreRemoval", Kind: manager.Scaling, Next: store.NextRemovalInProgress, Run: departures.Run, Prepares: true,
 			Conditions: manager.Conditions{Commit: checks{store.Drained}},
 		},
 		{
-			Name: "FinishStoreReplacement", Kind: manager.Replacing, Next: store.NextReplacementInProgress, Run: departures.Run,
+			Name: "FinishStoreReplacement", Kind: manager.Replacing, Next: store.NextReplacementInProgress, Run: departures.Run, Prepares: true,
 			Conditions: manager.Conditions{Commit: checks{store.Drained}},
 		},
 
 		// Do what users ask for: drain nodes and replace members.
 		{
-			Name: "EvictStore", Kind: manager.NodeDrain, Next: store.NextEviction, Run: store.RunEviction,
+			Name: "EvictStore", Kind: manager.NodeDrain, Next: store.NextEviction, Run: store.RunEviction, Prepares: true,
 			Conditions: manager.Conditions{Always: evictionIsHarmless, Commit: checks{store.CordonedNodesLeadNothing}},
 		},
 		{
-			Name: "ReplaceStore", Kind: manager.Replacing, Next: store.NextReplacement, Run: departures.Run,
+			Name: "ReplaceStore", Kind: manager.Replacing, Next: store.NextReplacement, Run: departures.Run, Prepares: true,
 			Conditions: manager.Conditions{Start: checks{manager.ClusterHealthy}, Always: checks{store.OthersHaveRoom}, Commit: checks{store.LeadersMoved}},
 		},
 		{
@@ -97,7 +98,7 @@ func Operations() []manager.Operation {
 			Conditions: manager.Conditions{Start: checks{manager.HealthyButForReplicas, manager.VolumeStays, manager.CanReschedule}},
 		},
 		{
-			Name: "UpgradeStore", Kind: manager.RollingUpdate, Next: store.NextUpgrade, Run: store.RunUpgrade, Voluntary: true,
+			Name: "UpgradeStore", Kind: manager.RollingUpdate, Next: store.NextUpgrade, Run: store.RunUpgrade, Voluntary: true, Prepares: true,
 			Conditions: manager.Conditions{
 				Start:  checks{manager.ClusterHealthy, manager.VolumeStays, manager.CanReschedule},
 				Commit: checks{store.LeadersMovedOrOverdue},
@@ -114,7 +115,7 @@ func Operations() []manager.Operation {
 			Conditions: manager.Conditions{Start: checks{manager.ClusterHealthy}},
 		},
 		{
-			Name: "RemoveStore", Kind: manager.Scaling, Next: store.NextRemoval, Run: departures.Run, Voluntary: true,
+			Name: "RemoveStore", Kind: manager.Scaling, Next: store.NextRemoval, Run: departures.Run, Voluntary: true, Prepares: true,
 			Conditions: manager.Conditions{Start: checks{manager.ClusterHealthy}, Always: checks{store.OthersHaveRoom}, Commit: checks{store.LeadersMoved}},
 		},
 	}

@@ -31,10 +31,14 @@ type Operation struct {
 	Next func(c *observed.Cluster, when *Conditions) *Step
 	// Run carries out a step. If there is nothing left to do, it returns no error.
 	Run func(ctx context.Context, t *Turn) error
-	// Immediate means that the steps only prevent harm. They do not wait for a fresh answer from PD.
+	// Immediate means that the steps only prevent harm. They wait neither for conditions nor for a fresh answer from PD.
 	Immediate bool
+	// Prepares means that the operation works towards its own conditions, for example by moving leaders. Next must then
+	// check Start and Always, and Run must call Turn.CannotCommit right before the point of no return. Without
+	// Prepares, no step acts unless all conditions hold.
+	Prepares bool
 	// Voluntary means that the operation begins only when spec.updatePolicy allows it. Until then, others have their turn.
-	// What cannot be undone belongs in another operation, which is finished at any time.
+	// Steps after the point of no return belong in a separate operation that is not voluntary.
 	Voluntary bool
 }
 
@@ -44,7 +48,7 @@ type Kind struct {
 	Reason string
 	// Phase is the cluster's phase meanwhile. If it is empty, a cluster in a phase of another kind of work stays in it.
 	Phase v1alpha1.Phase
-	// StaysReady means that the cluster is as the spec says meanwhile, and serves.
+	// StaysReady means that the cluster remains Ready during the operation.
 	StaysReady bool
 }
 
@@ -67,6 +71,8 @@ type Conditions struct {
 	// them on a fresh answer from PD.
 	Commit Checks
 }
+
+func (x *Conditions) all() Checks { return slices.Concat(x.Start, x.Always, x.Commit) }
 
 // Check is a condition. It returns why an operation must not go on with a member, or "".
 type Check func(c *observed.Cluster, m *observed.Member) string
@@ -131,7 +137,7 @@ func (s *Step) ToStatus() *v1alpha1.Operation {
 	return &v1alpha1.Operation{Type: s.Type, Target: s.Target(), Step: string(s.Action), Message: s.Message}
 }
 
-// Deps are what operations act with.
+// Deps holds the dependencies of operations.
 type Deps struct {
 	Controls *control.Controls
 	// NewClient returns a client of a cluster's PD.
@@ -152,7 +158,7 @@ type Turn struct {
 
 // CannotCommit returns why the step must not pass the point of no return now, or "".
 func (t *Turn) CannotCommit() string {
-	return slices.Concat(t.when.Start, t.when.Always, t.when.Commit).WhyNot(t.Cluster, t.Member)
+	return t.when.all().WhyNot(t.Cluster, t.Member)
 }
 
 // RetryAfter has the cluster synced again after a delay, since it is too early to act.
@@ -163,14 +169,22 @@ func (t *Turn) RecordEvent(format string, args ...any) {
 	t.Controls.Events.Event(t.Cluster.Object, corev1.EventTypeNormal, t.Type, fmt.Sprintf(format, args...))
 }
 
-// Decide returns the next step, or nil.
+// Decide returns the next step, or nil. A step whose conditions do not hold waits.
 func (o *Operation) Decide(c *observed.Cluster) *Step {
 	if !c.IsBootstrapped() || o.Voluntary && UpdatesHeld(c) != "" {
 		return nil
 	}
 	step := o.Next(c, &o.Conditions)
-	if step != nil {
-		step.Type = o.Reason
+	if step == nil {
+		return nil
+	}
+	step.Type = o.Reason
+	if step.Action == "" || o.Immediate || o.Prepares {
+		return step
+	}
+	if why := o.all().WhyNot(c, step.Member); why != "" {
+		step.BlockedBy(why)
+		step.Action = ""
 	}
 	return step
 }

@@ -173,9 +173,6 @@ func nextChange(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 
 // RunChange carries out a step of any change of PD's membership.
 func RunChange(ctx context.Context, t *manager.Turn) error {
-	if t.CannotCommit() != "" {
-		return nil
-	}
 	c, m := t.Cluster, t.Member
 	switch t.Action {
 	case removePod:

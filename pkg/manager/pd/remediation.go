@@ -110,9 +110,6 @@ func missingMember(c *observed.Cluster) *observed.Member {
 
 // RunRemediation restarts a PD.
 func RunRemediation(ctx context.Context, t *manager.Turn) error {
-	if t.CannotCommit() != "" {
-		return nil
-	}
 	if err := checkOthersHealthy(ctx, t, readyMembers(t.Cluster)); err != nil {
 		return fmt.Errorf("restart pod %s: %w", t.Member.Name, err)
 	}

@@ -42,9 +42,6 @@ func NextUpgrade(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 
 // RunUpgrade restarts a PD.
 func RunUpgrade(ctx context.Context, t *manager.Turn) error {
-	if t.CannotCommit() != "" {
-		return nil
-	}
 	if err := checkOthersHealthy(ctx, t, t.Cluster.PD.WithPods()); err != nil {
 		return fmt.Errorf("restart pod %s: %w", t.Member.Name, err)
 	}

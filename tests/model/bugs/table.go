@@ -50,7 +50,7 @@ var Planted = []Bug{
 		Caught: "TestUndisturbed/store-5-to-3",
 	},
 	{
-		Name:   "a store that is gone is buried while cells have replicas on it",
+		Name:   "a lost store becomes a tombstone while cells have replicas on it",
 		File:   "pkg/manager/store/checks.go",
 		Old:    "	if len(m.ListedCells) > 0 || s.CellsAt.IsZero() || len(s.Cells) == 0 || m.NotReportingFor == 0 {\n		return false\n	}",
 		New:    "	if m.NotReportingFor > 0 {\n		return true\n	}",
@@ -219,8 +219,8 @@ var Planted = []Bug{
 	{
 		Name:   "a drain is begun from bad health",
 		File:   "pkg/manager/operation.go",
-		Old:    "	return slices.Concat(t.when.Start, t.when.Always, t.when.Commit)",
-		New:    "	return slices.Concat(t.when.Always, t.when.Commit)",
+		Old:    "slices.Concat(x.Start, x.Always, x.Commit)",
+		New:    "slices.Concat(x.Always, x.Commit)",
 		Caught: "TestDrainNeedsFullHealth", Unit: "pkg/manager/store",
 	},
 	{
