@@ -121,7 +121,7 @@ func TestRunWhileLeadingEnds(t *testing.T) {
 				}
 				time.Sleep(c.limit)
 				synctest.Wait()
-				require.Len(t, ended, 1, "it must end")
+				require.Len(t, ended, 1, "the run must end")
 				err := <-ended
 				if c.want == "" {
 					require.NoError(t, err)
@@ -162,7 +162,7 @@ func TestFenceCountsFromRenewal(t *testing.T) {
 		time.Sleep(9 * time.Second)
 		require.NoError(t, f.check(), "the renewal was sent less than 10 s ago")
 		time.Sleep(3 * time.Second)
-		require.Empty(t, ended, "it has not been told to end yet")
+		require.Empty(t, ended, "the run has not been told to end yet")
 		require.ErrorContains(t, f.check(), "the last renewal was")
 		<-ended
 	})

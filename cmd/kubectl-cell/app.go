@@ -131,7 +131,7 @@ func (a *app) readWithMember(ctx context.Context, pod string) (*capture.Capture,
 			}
 		}
 	}
-	return nil, fmt.Errorf("%s is no PD or store in namespace %s; kubectl cell status lists them", pod, a.namespace)
+	return nil, fmt.Errorf("%s is not a PD or store in namespace %s; kubectl cell status lists them", pod, a.namespace)
 }
 
 // value is what a command shows.

@@ -120,7 +120,7 @@ func (a *app) moveLeaders() *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: a.completeMembers(string(naming.Store)),
 	}
-	c.Flags().DurationVar(&keep, "keep-away", 0, "for how long leaders that PD moves back are moved away again")
+	c.Flags().DurationVar(&keep, "keep-away", 0, "how long to keep leaders off the store")
 	addYesFlag(c, &yes)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		captured, err := a.readWithMember(c.Context(), args[0])
@@ -141,11 +141,11 @@ func (a *app) moveLeaders() *cobra.Command {
 }
 
 func (a *app) approve() *cobra.Command {
-	return a.simpleCommand("approve [NAME]", "Let updates begin that wait for a window or an approval", cli.Approve)
+	return a.simpleCommand("approve [NAME]", "Start updates that are waiting for a window or approval", cli.Approve)
 }
 
 func (a *app) pause() *cobra.Command {
-	return a.simpleCommand("pause [NAME]", "Let the operator change nothing, so that you can work on a cluster by hand", cli.Pause)
+	return a.simpleCommand("pause [NAME]", "Stop the operator from making changes, so that you can work on a cluster by hand", cli.Pause)
 }
 
 func (a *app) resume() *cobra.Command {

@@ -72,7 +72,7 @@ func TestErrors(t *testing.T) {
 		{"no rights", http.StatusForbidden, forbidden, []string{"status"}, "you may not list cellclusters in namespace cell; ask for a Role that allows it"},
 		{"no clusters", http.StatusOK, clusters(), []string{"explain"}, "namespace cell has no cell cluster"},
 		{"several clusters", http.StatusOK, clusters("a", "b"), []string{"pause"}, "name one of a, b"},
-		{"unknown member", http.StatusOK, clusters("a"), []string{"replace", "b-store-1"}, "b-store-1 is no PD or store in namespace cell"},
+		{"unknown member", http.StatusOK, clusters("a"), []string{"replace", "b-store-1"}, "b-store-1 is not a PD or store in namespace cell"},
 		{"unknown component", http.StatusOK, clusters("a"), []string{"restart", "--component=gateway"}, "--component gateway: there are only [pd store proxy]"},
 		{"no CRD", http.StatusNotFound, nil, []string{"status"}, "install the operator first"},
 	}
@@ -106,7 +106,7 @@ func TestPlanFromFiles(t *testing.T) {
 	require.NoError(t, err)
 	assert.Contains(t, out, "nothing happens until spec.paused is false")
 	_, err = run(t, http.StatusTeapot, nil, "", "plan", "other", "-f", manifest)
-	assert.ErrorContains(t, err, "the manifest is that of cluster demo, not other")
+	assert.ErrorContains(t, err, "the manifest is for cluster demo, not other")
 	_, err = run(t, http.StatusTeapot, nil, "", "plan", "other", "--capture="+captured)
 	assert.ErrorContains(t, err, "capture.yaml is about cluster demo, not other")
 }

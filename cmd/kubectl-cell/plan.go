@@ -87,7 +87,7 @@ func (a *app) captureForPlan(ctx context.Context, from string, edit cli.SpecEdit
 		args = append(args, edit.Manifest.Name)
 	}
 	if len(args) > 1 && args[0] != args[1] {
-		return nil, fmt.Errorf("the manifest is that of cluster %s, not %s; leave out NAME", args[1], args[0])
+		return nil, fmt.Errorf("the manifest is for cluster %s, not %s; leave out NAME", args[1], args[0])
 	}
 	if from != "" {
 		return loadCapture(from, args)

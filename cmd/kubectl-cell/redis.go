@@ -77,7 +77,7 @@ func (a *app) askPassword(access *cli.RedisAccess) error {
 		return nil
 	}
 	if !isTerminal(a.In) {
-		return fmt.Errorf("the cluster asks for a password that its Secret does not tell you; set %s", passwordVariable)
+		return fmt.Errorf("the cluster requires a password that could not be read from its Secret; set %s", passwordVariable)
 	}
 	fmt.Fprintf(a.ErrOut, "Password of Redis user %q: ", access.User)
 	password, err := term.ReadPassword(int(a.In.(*os.File).Fd()))

@@ -111,9 +111,9 @@ func (a *app) explain() *cobra.Command {
 	var format string
 	c := &cobra.Command{
 		Use:   "explain [NAME]",
-		Short: "Say why nothing happens, or why something happens now",
+		Short: "Explain what the operator is doing or waiting for",
 		Long: "Say what the operator does to a cluster or waits for, what it has seen, and what would let it go on.\n" +
-			"The operator's own code decides that, on what can be read with your rights.",
+			"The command runs the operator's own logic on the objects you can read.",
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: a.completeClusters,
 	}

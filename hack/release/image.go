@@ -90,7 +90,7 @@ func checkProgram(data []byte, architecture string) error {
 	}
 	for _, segment := range program.Progs {
 		if segment.Type == elf.PT_INTERP {
-			return errors.New("it needs a dynamic linker: build it with CGO_ENABLED=0")
+			return errors.New("the program needs a dynamic linker: build it with CGO_ENABLED=0")
 		}
 	}
 	return nil

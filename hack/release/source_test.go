@@ -54,7 +54,7 @@ func TestCheckProgram(t *testing.T) {
 	require.NoError(t, err)
 	dynamic, err := os.ReadFile(path)
 	require.NoError(t, err)
-	assert.ErrorContains(t, checkProgram(dynamic, runtime.GOARCH), "it needs a dynamic linker")
+	assert.ErrorContains(t, checkProgram(dynamic, runtime.GOARCH), "the program needs a dynamic linker")
 }
 
 func TestNewestChanges(t *testing.T) {

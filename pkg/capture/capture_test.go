@@ -229,5 +229,5 @@ func TestFindOperator(t *testing.T) {
 	assert.Empty(t, v.Nodes)
 
 	deployment.Spec.Template.Spec.Containers[0].Args[3] = "--namespaces=other"
-	assert.Nil(t, f.read(t).Operator, "it looks after other namespaces")
+	assert.Nil(t, f.read(t).Operator, "the operator watches other namespaces")
 }

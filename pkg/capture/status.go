@@ -31,7 +31,7 @@ func statusWrittenAt(c *v1alpha1.CellCluster) time.Time {
 }
 
 // LastAnswer returns what the operator's status says of PD, in the form of an earlier answer, or nil if the status was
-// never written. The operator has watched PD for long. Whoever asks PD only once cannot tell a store that is lost from
+// never written. The operator watches PD continuously. A single query cannot tell a store that is lost from
 // a store that has yet to report to a new leader, unless the status shows that the leader is not new.
 func LastAnswer(v *observed.Cluster, written time.Time) *pdstate.Snapshot {
 	if written.IsZero() {

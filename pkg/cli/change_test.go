@@ -133,7 +133,7 @@ func TestRefusedChanges(t *testing.T) {
 	_, err = Approve(ctx, c, testVersion)
 	require.ErrorContains(t, err, "no update of cluster demo waits for a window or an approval")
 	_, err = Replace(ctx, c, testVersion, "demo-store-7", false)
-	require.ErrorContains(t, err, "demo-store-7 is no PD or store of cluster demo; its members are demo-pd-0, demo-pd-1")
+	require.ErrorContains(t, err, "demo-store-7 is not a PD or store of cluster demo; its members are demo-pd-0, demo-pd-1")
 	_, err = Replace(ctx, c, testVersion, "demo-store-1", true)
 	require.ErrorContains(t, err, "nothing to do")
 	_, err = Restart(ctx, c, testVersion, nil)

@@ -69,7 +69,7 @@ func ParseAssignments(assignments []string) ([]byte, error) {
 		path, text, _ := strings.Cut(a, "=")
 		fields := strings.Split(path, ".")
 		if text == "" || fields[0] != "spec" || len(fields) < 2 {
-			return nil, fmt.Errorf("%q assigns nothing to a field of the spec; write it like spec.store.replicas=5", a)
+			return nil, fmt.Errorf("%q does not set a field of the spec; write it like spec.store.replicas=5", a)
 		}
 		var value any
 		if err := yaml.Unmarshal([]byte(text), &value); err != nil {

@@ -80,5 +80,5 @@ func findMember(v *observed.Cluster, pod string) (naming.Component, *observed.Me
 		}
 	}
 	all := joinNames(slices.Concat(v.PD.WithPods(), v.Store.WithPods()))
-	return "", nil, fmt.Errorf("%s is no PD or store of cluster %s; its members are %s", pod, v.Object.Name, all)
+	return "", nil, fmt.Errorf("%s is not a PD or store of cluster %s; its members are %s", pod, v.Object.Name, all)
 }

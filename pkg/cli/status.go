@@ -30,7 +30,7 @@ type Status struct {
 	Available metav1.ConditionStatus `json:"available"`
 	// Operation is what the operator is doing to the members, or nil.
 	Operation *v1alpha1.Operation `json:"operation,omitempty"`
-	// Waits is what the operator waits for besides, most important first.
+	// Waits lists what else the operator is waiting for, most important first.
 	Waits []string `json:"waits,omitempty"`
 	// Problems is what is wrong, most important first.
 	Problems []string `json:"problems,omitempty"`

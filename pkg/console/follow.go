@@ -95,7 +95,7 @@ func (x *follower) read() *capture.Capture {
 	return c
 }
 
-// askPD asks PD again and again. A PD that does not answer takes seconds, in which the page goes on.
+// askPD polls PD. The page keeps updating while PD is unresponsive.
 func (x *follower) askPD(ctx context.Context) {
 	every(ctx, pdInterval, func() {
 		c := x.read()

@@ -32,8 +32,8 @@ type contact struct {
 	outage           *Outage
 }
 
-// note notes an answer of Kubernetes, or the error instead, and returns the present outage or nil.
-func (c *contact) note(now time.Time, err error) *Outage {
+// record records whether Kubernetes has answered, and returns the current outage or nil.
+func (c *contact) record(now time.Time, err error) *Outage {
 	if err != nil {
 		c.failed = now
 		if c.outage == nil {
@@ -53,7 +53,7 @@ func (s *Server) watchContact(ctx context.Context) {
 	c := contact{answered: s.Now()}
 	every(ctx, contactInterval, func() {
 		err := s.askKubernetes(ctx)
-		s.outage.Store(c.note(s.Now(), err))
+		s.outage.Store(c.record(s.Now(), err))
 	})
 }
 

@@ -58,7 +58,7 @@ func TestContestedObjects(t *testing.T) {
 			until := clock.Now().Add(6 * time.Minute) // 10 minutes after the first of the last five corrections
 			assert.Equal(t, []control.ContestedObject{{Ref: control.Ref{Kind: "Service", Name: "demo-pd"}, ChangedBy: "cloud", Until: until}}, w.consistency.ContestedObjects(w.clusterKey()))
 			clock.SetTime(until)
-			assert.Empty(t, w.consistency.ContestedObjects(w.clusterKey()), "it is over")
+			assert.Empty(t, w.consistency.ContestedObjects(w.clusterKey()), "the conflict has expired")
 		})
 	}
 }

@@ -99,7 +99,7 @@ func TestPatchMetadata(t *testing.T) {
 		Annotations:     map[string]*string{naming.AnnotationZone: new("z")},
 		OwnerReferences: []metav1.OwnerReference{controllerRef("Other", "x")},
 	}))
-	assert.Equal(t, before, seen, "it belongs to a cache")
+	assert.Equal(t, before, seen, "a cached object is not modified")
 	live := w.livePod(t)
 	assert.Equal(t, "1", live.Labels["new"])
 	assert.NotContains(t, live.Labels, "extra")
@@ -172,7 +172,7 @@ func TestPatchMetadataIfUnchanged(t *testing.T) {
 	}
 	require.NoError(t, mark(true))
 	err := mark(true)
-	assert.True(t, apierrors.IsConflict(err), "it has changed since: %v", err)
+	assert.True(t, apierrors.IsConflict(err), "the object has changed since: %v", err)
 	assert.NoError(t, mark(false))
 }
 

@@ -143,7 +143,7 @@ func TestApplySkipsUnchanged(t *testing.T) {
 			require.NoError(t, err)
 			assert.False(t, changed)
 			assert.Empty(t, w.Requests())
-			assert.Equal(t, before, cached, "it belongs to a cache")
+			assert.Equal(t, before, cached, "a cached object is not modified")
 		})
 	}
 }
@@ -157,7 +157,7 @@ func TestApplyNewSpec(t *testing.T) {
 	require.NoError(t, err)
 	assert.True(t, changed)
 	assert.Equal(t, []string{"patch services demo-pd"}, w.Requests())
-	assert.True(t, *w.lastPatch(t).PatchOptions.Force, "it is known to be ours")
+	assert.True(t, *w.lastPatch(t).PatchOptions.Force, "the object is known to be ours")
 	live = w.liveService(t)
 	assert.Equal(t, corev1.ServiceTypeNodePort, live.Spec.Type)
 	assert.Equal(t, "y", live.Annotations["new"])

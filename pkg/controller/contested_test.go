@@ -36,7 +36,7 @@ func TestForeignAutoscaler(t *testing.T) {
 		simulate(t, func(s *simulation) {
 			s.createSettledCluster("demo")
 			assert.Zero(t, scale(s, 4))
-			assert.Empty(t, s.conditionReason(v1alpha1.ConditionDegraded), "hands may do so")
+			assert.Empty(t, s.conditionReason(v1alpha1.ConditionDegraded), "occasional manual scaling does not degrade the cluster")
 			assert.Zero(t, scale(s, 2))
 			assert.Equal(t, v1alpha1.ReasonContested, s.conditionReason(v1alpha1.ConditionDegraded))
 			assert.Equal(t, "keda keeps changing Deployment demo-proxy, and the operator keeps reverting that; change the CellCluster instead; "+
@@ -46,7 +46,7 @@ func TestForeignAutoscaler(t *testing.T) {
 			s.runFor(5 * time.Second)
 			assert.Equal(t, 4, scale(s, 4))
 			s.runFor(10 * time.Minute)
-			assert.True(t, s.hasCondition("demo", v1alpha1.ConditionReady), "it is forgotten")
+			assert.True(t, s.hasCondition("demo", v1alpha1.ConditionReady), "the conflict has expired")
 		})
 	})
 	t.Run("as the spec lets it", func(t *testing.T) {

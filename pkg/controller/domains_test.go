@@ -36,7 +36,7 @@ func TestDomainCounts(t *testing.T) {
 	assert.Zero(t, s.Domains("rack"))
 
 	put("c", "z2")
-	assert.Equal(t, 1, s.Domains("zone"), "it counts only when it is told to")
+	assert.Equal(t, 1, s.Domains("zone"), "domains are recounted only on request")
 	assert.True(t, s.domains.recount())
 	assert.Equal(t, 2, s.Domains("zone"))
 	assert.False(t, s.domains.recount(), "nothing has changed since")

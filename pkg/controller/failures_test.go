@@ -55,7 +55,7 @@ func TestUnhealthyPD(t *testing.T) {
 			simulate(t, func(s *simulation) {
 				s.createSettledCluster("demo")
 				s.demoPD().SetAllModes(mode)
-				s.runUntil(3*time.Minute, "it is told", func() bool { return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonPDUnknown })
+				s.runUntil(3*time.Minute, "the status reports the problem", func() bool { return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonPDUnknown })
 				c := meta.FindStatusCondition(s.getCluster("demo").Status.Conditions, v1alpha1.ConditionAvailable)
 				assert.Equal(t, metav1.ConditionUnknown, c.Status)
 				s.ResetRequests()
@@ -64,7 +64,7 @@ func TestUnhealthyPD(t *testing.T) {
 					s.assertOnlyStatusWrites(3)
 				}
 				s.demoPD().SetAllModes(pdtest.Healthy)
-				s.runUntil(2*time.Minute, "it is Ready again", func() bool { return s.hasCondition("demo", v1alpha1.ConditionReady) })
+				s.runUntil(2*time.Minute, "the cluster is Ready again", func() bool { return s.hasCondition("demo", v1alpha1.ConditionReady) })
 			})
 		})
 	}
@@ -86,7 +86,7 @@ func TestPDWithAnotherClusterID(t *testing.T) {
 		s.farm.Add(fresh)
 		e.halted = true
 		s.editSpec("demo", func(c *v1alpha1.CellClusterSpec) { c.Proxy.Replicas = new(int32(3)) })
-		s.runUntil(2*time.Minute, "it is told", func() bool { return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonPDClusterChanged })
+		s.runUntil(2*time.Minute, "the status reports the problem", func() bool { return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonPDClusterChanged })
 		for _, call := range fresh.Calls() {
 			assert.Equal(t, "GET", call.Method)
 		}
@@ -110,7 +110,7 @@ func TestRecoveryFromBadImage(t *testing.T) {
 			simulate(t, func(s *simulation) {
 				s.kubernetes.badImages["bad:1"] = true
 				s.createCluster("demo", func(c *v1alpha1.CellCluster) { set(&c.Spec, "bad:1") })
-				s.runUntil(2*time.Minute, "it is told", func() bool {
+				s.runUntil(2*time.Minute, "the status reports the problem", func() bool {
 					return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonPodFailing
 				})
 				assert.Contains(t, s.getCluster("demo").Status.Message, "container "+name+": ErrImagePull: no such image")
@@ -130,7 +130,7 @@ func TestUnschedulablePods(t *testing.T) {
 	simulate(t, func(s *simulation) {
 		s.kubernetes.unschedulable["demo"] = true
 		s.createCluster("demo")
-		s.runUntil(time.Minute, "it is told", func() bool { return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonUnschedulable })
+		s.runUntil(time.Minute, "the status reports the problem", func() bool { return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonUnschedulable })
 		assert.Contains(t, s.getCluster("demo").Status.Message, " cannot be scheduled: ")
 		s.kubernetes.unschedulable["demo"] = false
 		s.runUntil(2*time.Minute, "demo is Ready", func() bool { return s.hasCondition("demo", v1alpha1.ConditionReady) })
@@ -147,7 +147,7 @@ func TestNameConflict(t *testing.T) {
 		}, metav1.CreateOptions{FieldManager: "kubectl-create"})
 		require.NoError(t, err)
 		s.createCluster("demo")
-		s.runUntil(2*time.Minute, "it is told", func() bool { return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonNameConflict })
+		s.runUntil(2*time.Minute, "the status reports the problem", func() bool { return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonNameConflict })
 		assert.Contains(t, s.getCluster("demo").Status.Message, "Service demo-pd exists but does not belong to this cluster")
 		live, err := services.Get(t.Context(), "demo-pd", metav1.GetOptions{})
 		require.NoError(t, err)
@@ -166,7 +166,7 @@ func TestFailingWrites(t *testing.T) {
 	}
 	simulate(t, func(s *simulation) {
 		s.createCluster("demo")
-		s.runUntil(2*time.Minute, "it is told", func() bool { return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonWriteFailed })
+		s.runUntil(2*time.Minute, "the status reports the problem", func() bool { return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonWriteFailed })
 		assert.Contains(t, s.getCluster("demo").Status.Message, "exceeded quota")
 		s.idleFor(2 * time.Minute)
 		s.ResetRequests()
@@ -221,7 +221,7 @@ func TestFailingPDKeepsItsVolume(t *testing.T) {
 func TestMissingStorageClass(t *testing.T) {
 	simulate(t, func(s *simulation) {
 		s.createCluster("demo", func(c *v1alpha1.CellCluster) { c.Spec.Store.StorageClassName = new("fast") })
-		s.runUntil(time.Minute, "it is told", func() bool { return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonWaitingForVolume })
+		s.runUntil(time.Minute, "the status reports the problem", func() bool { return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonWaitingForVolume })
 		assert.Contains(t, s.getCluster("demo").Status.Message, `StorageClass "fast" does not exist`)
 		_, err := s.OtherKube.StorageV1().StorageClasses().Create(t.Context(), ct.StorageClass("fast"), metav1.CreateOptions{})
 		require.NoError(t, err)

@@ -78,7 +78,7 @@ func TestStalledGeneration(t *testing.T) {
 	stalled := ComputeStatus(v, problem, refused)
 	assert.Equal(t, [2]int64{5, 4}, generations(&stalled))
 	v.Now = v.Now.Add(time.Minute)
-	assert.Equal(t, stalled, ComputeStatus(v, problem, stalled), "it stays so")
+	assert.Equal(t, stalled, ComputeStatus(v, problem, stalled), "the cluster stays Stalled")
 
 	problem.RetentionFailed = true
 	assert.EqualValues(t, 4, ComputeStatus(v, problem, refused).ObservedGeneration, "the volumes are not safe yet")

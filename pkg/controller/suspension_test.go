@@ -34,7 +34,7 @@ func TestSuspendedCluster(t *testing.T) {
 		stores := len(s.kubernetes.elasticell["demo"].stores)
 		s.ResetRequests()
 		s.editSpec("demo", setSuspend(true))
-		s.runUntil(time.Minute, "it is suspended", s.isSuspended)
+		s.runUntil(time.Minute, "the cluster is suspended", s.isSuspended)
 		assert.Empty(t, s.kubernetes.listPods(nil, nil))
 		var writes []string
 		for _, w := range s.takeWrites() {
@@ -72,7 +72,7 @@ func TestSuspendedCluster(t *testing.T) {
 		s.runUntil(time.Minute, "the edit is seen", func() bool { return s.getCluster("demo").Status.ObservedGeneration == s.getCluster("demo").Generation })
 		assert.True(t, s.isSuspended())
 		s.editSpec("demo", setSuspend(false))
-		s.runUntil(time.Minute, "it wakes up", func() bool { return s.getCluster("demo").Status.Phase == v1alpha1.PhaseWaking })
+		s.runUntil(time.Minute, "the cluster wakes up", func() bool { return s.getCluster("demo").Status.Phase == v1alpha1.PhaseWaking })
 		s.runUntil(2*time.Minute, "demo is Ready", func() bool { return s.hasCondition("demo", v1alpha1.ConditionReady) && !s.isSuspended() })
 		assert.Len(t, s.kubernetes.elasticell["demo"].stores, stores)
 		status = s.getCluster("demo").Status
@@ -93,7 +93,7 @@ func TestPausedSuspension(t *testing.T) {
 		assert.EqualValues(t, "Paused", s.getCluster("demo").Status.Phase)
 
 		s.editSpec("demo", func(c *v1alpha1.CellClusterSpec) { c.Paused = false })
-		s.runUntil(time.Minute, "it is suspended", s.isSuspended)
+		s.runUntil(time.Minute, "the cluster is suspended", s.isSuspended)
 		s.editSpec("demo", func(c *v1alpha1.CellClusterSpec) { c.Paused = true })
 		s.runFor(10 * time.Second)
 		assert.EqualValues(t, "Paused", s.getCluster("demo").Status.Phase)
@@ -113,7 +113,7 @@ func TestPausedSuspension(t *testing.T) {
 func TestSuspendedFromTheStart(t *testing.T) {
 	simulate(t, func(s *simulation) {
 		s.createCluster("demo", func(c *v1alpha1.CellCluster) { c.Spec.Suspend = true })
-		s.runUntil(time.Minute, "it is suspended", s.isSuspended)
+		s.runUntil(time.Minute, "the cluster is suspended", s.isSuspended)
 		for _, w := range s.takeWrites() {
 			assert.Equal(t, "update cellclusters/status demo", w)
 		}
@@ -121,7 +121,7 @@ func TestSuspendedFromTheStart(t *testing.T) {
 		s.runUntil(time.Minute, "demo is Ready", func() bool { return s.getCluster("demo").Status.Phase == v1alpha1.PhaseNormal })
 
 		s.editSpec("demo", setSuspend(true))
-		s.runUntil(time.Minute, "it is suspended", s.isSuspended)
+		s.runUntil(time.Minute, "the cluster is suspended", s.isSuspended)
 		require.NoError(t, s.OtherCells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Delete(t.Context(), "demo", metav1.DeleteOptions{}))
 		s.takeWrites()
 		s.runFor(10 * time.Second)
@@ -144,7 +144,7 @@ func TestSuspendedClusterLosesVolume(t *testing.T) {
 	simulate(t, func(s *simulation) {
 		s.createSettledCluster("demo")
 		s.editSpec("demo", setSuspend(true))
-		s.runUntil(time.Minute, "it is suspended", s.isSuspended)
+		s.runUntil(time.Minute, "the cluster is suspended", s.isSuspended)
 		require.NoError(t, s.OtherKube.CoreV1().PersistentVolumeClaims(ct.Namespace).Delete(t.Context(), "data-demo-store-1", metav1.DeleteOptions{}))
 		s.runUntil(time.Minute, "the loss is reported", func() bool { return s.hasCondition("demo", v1alpha1.ConditionDegraded) })
 		status := s.getCluster("demo").Status

@@ -103,7 +103,7 @@ func TestNetworkPolicySettings(t *testing.T) {
 	policy := NetworkPolicy(c, "cell-system")
 	assert.True(t, canReach(t, policy, neighbour, naming.ProxyRedisPort))
 	assert.False(t, canReach(t, policy, stranger, naming.ProxyRedisPort))
-	assert.True(t, canReach(t, policy, operator, naming.ProxyRedisPort), "it reads keys there if there is no gateway")
+	assert.True(t, canReach(t, policy, operator, naming.ProxyRedisPort), "the operator reads keys there if there is no gateway")
 	assert.True(t, canReach(t, policy, outsider, naming.MetricsPort))
 
 	assert.False(t, canReach(t, policy, outsider, naming.PDClientPort))

@@ -176,7 +176,7 @@ func TestWriteWithUnknownOutcome(t *testing.T) {
 	c := dialGateway(t, front)
 	c.send("*3", "$3", "set", "$1", "a", "$1", "1")
 	assert.Equal(t, "-ERR the connection to Elasticell was lost before it answered; the write may have been carried out", c.readLine())
-	assert.EqualValues(t, 1, writes.Load(), "it is not repeated")
+	assert.EqualValues(t, 1, writes.Load(), "the write is not repeated")
 	c.send("get a")
 	assert.Equal(t, "$1", c.readLine())
 	assert.Equal(t, "x", c.readLine(), "a read is repeated")
@@ -364,8 +364,8 @@ func TestClientLimits(t *testing.T) {
 	go func() {
 		_, _ = io.WriteString(big, "*2\r\n$3\r\nget\r\n$700000\r\n"+strings.Repeat("a", 700000)+"\r\n")
 	}()
-	assert.Empty(t, big.readLine(), "it would take more memory than there is")
-	assert.Empty(t, slow.readLine(), "it did not end its request")
+	assert.Empty(t, big.readLine(), "the request would take more memory than there is")
+	assert.Empty(t, slow.readLine(), "the client did not finish its request")
 	assert.Empty(t, idle.readLine())
 	require.Eventually(t, func() bool { return g.memory.Load() == 0 }, testTimeout, time.Millisecond, "all memory is given back")
 }

@@ -24,7 +24,7 @@ func parseRequests(text string, piece int, stranger bool) (requests []string, er
 			return requests, nil
 		case length == 0:
 			if needed <= there {
-				panic("it is of no use to look again")
+				panic("the parser makes no progress")
 			}
 			there = min(max(there+piece, 0), len(data))
 		default:

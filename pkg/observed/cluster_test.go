@@ -243,7 +243,7 @@ func TestPDLeaderPod(t *testing.T) {
 	assert.Equal(t, "demo-pd-0", f.Observe(c, PDState(c, Stores(3))).PDLeaderPod())
 	assert.Empty(t, f.Observe(c, PDState(c, Unreachable)).PDLeaderPod(), "what was once is not what is")
 	assert.Empty(t, f.Observe(c, nil).PDLeaderPod())
-	assert.Empty(t, f.Observe(c, PDState(c)).PDLeaderPod(), "it has not loaded the cluster")
+	assert.Empty(t, f.Observe(c, PDState(c)).PDLeaderPod(), "PD has not loaded the cluster")
 	assert.Empty(t, NewFakes().Observe(c, PDState(c, Stores(3))).PDLeaderPod(), "no pod has the address")
 	assert.Equal(t, "http://10.0.1.1:2379", observed.PDEndpoint(Pod(c, naming.PD, 0, Ready)))
 }

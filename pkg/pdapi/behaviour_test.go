@@ -177,7 +177,7 @@ func TestDownAndTombstone(t *testing.T) {
 	require.NoError(t, s.TombstoneStore(ctx, victim), "repeatable")
 	assert.ErrorIs(t, s.DownStore(ctx, victim), pdapi.ErrTombstone)
 	assert.ErrorIs(t, s.DownStore(ctx, 4711), pdapi.ErrNotFound)
-	assert.Equal(t, pdapi.Tombstone, s.store(t, victim).State, "it stays on the list")
+	assert.Equal(t, pdapi.Tombstone, s.store(t, victim).State, "a tombstone stays on the list")
 	assert.ErrorIs(t, s.StartStore(victim, pdtest.Store{}), pdtest.ErrTombstone)
 }
 

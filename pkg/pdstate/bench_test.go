@@ -103,7 +103,7 @@ func heapInUse() uint64 {
 	return m.HeapAlloc
 }
 
-// BenchmarkNextSnapshot measures one poll of an idle cluster, three requests, without the network.
+// BenchmarkNextSnapshot measures one poll of an idle cluster, without the network.
 func BenchmarkNextSnapshot(b *testing.B) {
 	client := pdapi.New(endpointsOf(0), pdapi.Options{Transport: recordAnswers(b)})
 	var last *Snapshot

@@ -189,7 +189,7 @@ func TestLeaderSince(t *testing.T) {
 	p := newPolledPD()
 	p.addStores(t, "store-0")
 	first := p.poll().LeaderSince
-	assert.Equal(t, first, p.poll().LeaderSince, "it goes on")
+	assert.Equal(t, first, p.poll().LeaderSince, "the same PD still leads")
 
 	require.NoError(t, p.Elect("pd-2"))
 	second := p.poll().LeaderSince
@@ -200,7 +200,7 @@ func TestLeaderSince(t *testing.T) {
 	require.NoError(t, p.Elect("pd-2"))
 	third := p.poll().LeaderSince
 	assert.Equal(t, p.now, third, "the same process started again and forgot the stores")
-	assert.Equal(t, third, p.poll().LeaderSince, "it still has not heard of them")
+	assert.Equal(t, third, p.poll().LeaderSince, "PD still has not heard from the stores")
 
 	p.Heartbeat()
 	p.ExpireLeaderLease()

@@ -44,9 +44,9 @@ func TestInconclusive(t *testing.T) {
 		{"fresh leader, stores have reported", func(s *Snapshot) { s.LeaderSince = t0 }, 0, ""},
 		{"fresh leader, one has not", func(s *Snapshot) { s.LeaderSince = t0.Add(-3 * time.Second); unheard(s) }, 0,
 			"PD at http://pd-0:2379 has been the leader for 3s, and 1 of 3 stores have not reported to it"},
-		{"it was not asked again", func(s *Snapshot) { s.LeaderSince = t0.Add(-3 * time.Second); unheard(s) }, DefaultHeartbeatLimit,
+		{"PD was not asked again", func(s *Snapshot) { s.LeaderSince = t0.Add(-3 * time.Second); unheard(s) }, DefaultHeartbeatLimit,
 			"PD at http://pd-0:2379 has been the leader for 3s, and 1 of 3 stores have not reported to it"},
-		{"it had the time to", func(s *Snapshot) { s.LeaderSince = t0.Add(-DefaultHeartbeatLimit); unheard(s) }, 0, ""},
+		{"PD had time to hear from the stores", func(s *Snapshot) { s.LeaderSince = t0.Add(-DefaultHeartbeatLimit); unheard(s) }, 0, ""},
 		{"only a tombstone is silent", func(s *Snapshot) { s.LeaderSince = t0; unheard(s); s.Stores[1].State = pdapi.Tombstone }, 0, ""},
 		{"not bootstrapped", func(s *Snapshot) { s.LeaderSince, s.Stores, s.System = t0, nil, pdapi.System{} }, 0, ""},
 	}

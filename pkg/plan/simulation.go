@@ -125,7 +125,7 @@ func (s *simulation) step(ctx context.Context) error {
 	if steps := s.recorder.steps; len(steps) > before {
 		steps[before].Waits = s.takeWaits()
 	} else {
-		s.noteWait(&result)
+		s.recordWait(&result)
 	}
 	switch ready := isReady(s.readCluster()); {
 	case !ready:
@@ -162,9 +162,9 @@ func (s *simulation) showChanges() error {
 	return nil
 }
 
-// noteWait notes what the operator waits for, by the result of a sync that has done nothing. It keeps the first message of
+// recordWait notes what the operator waits for, by the result of a sync that has done nothing. It keeps the first message of
 // each reason, since most of the others differ only in their numbers.
-func (s *simulation) noteWait(r *manager.Result) {
+func (s *simulation) recordWait(r *manager.Result) {
 	var wait manager.Cause
 	if r.Operation != nil {
 		wait = manager.Cause{Reason: r.Operation.Type, Message: r.Obstacle}

@@ -63,7 +63,7 @@ func TestAPIDeletion(t *testing.T) {
 	require.NoError(t, maps.Delete(ctx, "x", metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &o.UID, ResourceVersion: &o.ResourceVersion}}))
 	o, err = maps.Get(ctx, "x", metav1.GetOptions{})
 	require.NoError(t, err)
-	assert.NotNil(t, o.DeletionTimestamp, "it waits for its finalizer")
+	assert.NotNil(t, o.DeletionTimestamp, "the object waits for its finalizer")
 	o.Finalizers = nil
 	_, _ = maps.Update(ctx, o, metav1.UpdateOptions{})
 	_, err = maps.Get(ctx, "x", metav1.GetOptions{})
@@ -120,7 +120,7 @@ func TestAPIWatchBySelector(t *testing.T) {
 	left, err := maps.Update(ctx, mine, metav1.UpdateOptions{})
 	require.NoError(t, err)
 	event = <-w.ResultChan()
-	assert.Equal(t, watch.Deleted, event.Type, "it is not selected any more")
+	assert.Equal(t, watch.Deleted, event.Type, "the object is not selected any more")
 	assert.Equal(t, map[string]string{"app": "mine"}, event.Object.(*corev1.ConfigMap).Labels, "as it was last")
 	assert.Equal(t, left.ResourceVersion, event.Object.(*corev1.ConfigMap).ResourceVersion)
 }

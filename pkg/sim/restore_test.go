@@ -23,7 +23,7 @@ func TestLoad(t *testing.T) {
 	d.Spec.Replicas, d.Spec.MinReadySeconds, d.Spec.Paused = new(int32(5)), 3, true
 	api := NewAPI()
 	require.NoError(t, api.Load(d))
-	require.Error(t, api.Load(d), "it exists")
+	require.Error(t, api.Load(d), "the object exists")
 	assert.Equal(t, int64(7), Read[appsv1.Deployment](api, "ns", "demo-proxy").Generation)
 
 	_, err := api.Kube.AppsV1().Deployments("ns").Patch(t.Context(), "demo-proxy", types.ApplyPatchType,

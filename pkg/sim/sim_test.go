@@ -54,7 +54,7 @@ func TestPodReturnsToItsVolume(t *testing.T) {
 		require.Equal(t, corev1.PodRunning, first.Status.Phase)
 		w.API.Delete(first, metav1.DeleteOptions{})
 		step(1)
-		assert.NotNil(t, readPod(w, "demo-store-1").DeletionTimestamp, "it is not gone at once")
+		assert.NotNil(t, readPod(w, "demo-store-1").DeletionTimestamp, "the pod is not gone at once")
 		step(6)
 		second := readPod(w, "demo-store-1")
 		require.NotNil(t, second)

@@ -40,11 +40,11 @@ func TestDeletionProtection(t *testing.T) {
 	assert.NoError(t, remove("empty", metav1.DeleteOptions{}), "a cluster without data needs no annotation")
 
 	suspended := createCluster(t, ns, minimalManifest, set("metadata.name", "suspended"), set("spec.suspend", "true"))
-	assert.NoError(t, remove("suspended", metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}}), "it has never run")
+	assert.NoError(t, remove("suspended", metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}}), "the cluster has never run")
 	set("status.store.storage", "1Gi")(t, suspended)
 	_, err := cellClusters(ns).UpdateStatus(t.Context(), suspended, metav1.UpdateOptions{})
 	require.NoError(t, err)
-	assert.ErrorContains(t, remove("suspended", metav1.DeleteOptions{}), "holds data", "it has the volumes of an earlier cluster")
+	assert.ErrorContains(t, remove("suspended", metav1.DeleteOptions{}), "holds data", "the cluster has the volumes of an earlier cluster")
 
 	editCluster(t, ns, "demo", set("metadata.annotations", `{`+naming.AnnotationAllowDeletion+`: "false"}`))
 	assert.Error(t, remove("demo", metav1.DeleteOptions{}))

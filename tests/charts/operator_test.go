@@ -190,7 +190,7 @@ func TestOperatorReplicas(t *testing.T) {
 	assert.Equal(t, d.Spec.Selector, budget.Spec.Selector)
 
 	single := render(t, operatorChart, "controllerManager: {replicas: 1, leaderElection: {enabled: false}}")
-	assert.Empty(t, ofKind(single, "PodDisruptionBudget"), "it would block every drain")
+	assert.Empty(t, ofKind(single, "PodDisruptionBudget"), "a budget would block every drain")
 	d = decode[appsv1.Deployment](t, onlyOfKind(t, single, "Deployment"))
 	assert.Contains(t, containerArgs(d), "--leader-elect=false")
 	assert.Equal(t, appsv1.RecreateDeploymentStrategyType, d.Spec.Strategy.Type, "two pods at once would both work")

@@ -166,7 +166,7 @@ func TestKeyboard(t *testing.T) {
 	b.look("plan-phone", 360, "dark")
 	assert.Equal(t, "change", eval[string](b, `document.activeElement.id`))
 	assert.Contains(t, eval[string](b, `document.querySelector('.steps').textContent`), "Create orders-store-6")
-	assert.EqualValues(t, 6, s.cluster().Spec.Store.Replicas, "it was only a plan")
+	assert.EqualValues(t, 6, s.cluster().Spec.Store.Replicas, "a plan changes nothing")
 
 	reached := []string{}
 	for range 4 {

@@ -67,7 +67,7 @@ func checkStoreLocations(t *testing.T, w *harness.World, c *harness.Cluster) {
 	harness.Eventually(t, "PD tells its stores", func() error {
 		var err error
 		if stores, err = c.PDClient(t).Stores(t.Context()); err == nil && len(stores) != len(nodeOf) {
-			err = fmt.Errorf("it knows %d", len(stores))
+			err = fmt.Errorf("PD knows %d stores", len(stores))
 		}
 		return err
 	})

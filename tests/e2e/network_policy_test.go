@@ -107,7 +107,7 @@ func runStranger(t *testing.T, w *harness.World, namespace string) *corev1.Pod {
 	})
 	harness.Eventually(t, "pod "+p.Name+" runs", func() error {
 		if p, err = pods.Get(t.Context(), p.Name, metav1.GetOptions{}); err == nil && !harness.IsPodReady(p) {
-			err = errors.New("it is not ready")
+			err = errors.New("the pod is not ready")
 		}
 		return err
 	})

@@ -63,7 +63,7 @@ func testNamespacedOperator(t *testing.T, w *harness.World, demo *harness.Cluste
 	w.InstallCustomOperator(t, "--kube-as-user=team-admin", "--set=namespaces={cell,team}", "--set=crds.install=false",
 		"--set=clusterPermissions.nodes=false,clusterPermissions.persistentvolumes=false,clusterPermissions.storageclasses=false")
 	rights := w.Kubectl(t, "get", "clusterroles,clusterrolebindings", "--selector=app.kubernetes.io/instance="+harness.OperatorRelease, "--output=name")
-	assert.Empty(t, rights, "it has no rights on the whole of Kubernetes")
+	assert.Empty(t, rights, "the operator has no cluster-wide permissions")
 	assert.Equal(t, "yes", w.Kubectl(t, "--namespace=team", "--as=team-admin", "auth", "can-i", "create", "cellclusters"))
 
 	stranger := w.Cluster("stranger", "cell", "stranger")

@@ -124,7 +124,7 @@ var obstacles = []obstacle{
 }
 
 // Two obstacles appear during an operation, and explain blames one of them. Without the other obstacle, the cluster still
-// does not become ready. Without the blamed obstacle, the operation comes to its end.
+// does not become ready. Without the blamed obstacle, the operation finishes.
 func TestExplainNamesTheObstacle(t *testing.T) {
 	t.Parallel()
 	schedule := 0

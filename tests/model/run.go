@@ -119,7 +119,7 @@ func (r *Run) execute(f Fault) *Outcome {
 	r.Workload.Begin(r)
 	done := r.advanceUntil(r.timeLimit(), func() bool { return r.Workload.isDone(r) && r.Seconds > r.Workload.MinSeconds })
 	if !done {
-		return r.newOutcome("it does not come to its end")
+		return r.newOutcome("the workload does not finish")
 	}
 	if end := r.fault.Lift; end != nil {
 		end(r)
@@ -127,7 +127,7 @@ func (r *Run) execute(f Fault) *Outcome {
 	r.disarmFault()
 	r.advance(2)
 	if !r.advanceUntil(r.timeLimit(), func() bool { return r.Workload.isDone(r) }) {
-		return r.newOutcome("it does not come to its end when the fault is over")
+		return r.newOutcome("the workload does not finish after the fault has ended")
 	}
 	return r.newOutcome(r.checkAtRest())
 }
@@ -338,7 +338,7 @@ func (r *Run) checkAtRest() string {
 	r.atRest = false
 	r.mu.Unlock()
 	if !r.Workload.isDone(r) {
-		return "it was at its end, and is not any more"
+		return "the cluster had settled, but has changed again"
 	}
 	if r.IsReady() {
 		return r.specDeviations() // the condition Ready is only the operator's own opinion

@@ -40,7 +40,7 @@ func suspendedDuring(name string, second int, before, change func(*spec)) *Workl
 }
 
 // A cluster is suspended at rest and in the middle of changes, and the operator crashes before or after any of its writes.
-// When the cluster wakes up, no store is taken for lost, and the change comes to its end.
+// When the cluster wakes up, no store is taken for lost, and the change finishes.
 func TestSuspension(t *testing.T) {
 	t.Parallel()
 	upgrade := func(s *spec) { s.PD.Image, s.Store.Image, s.Proxy.Image = "pd:2", "store:2", "proxy:2" }

@@ -128,7 +128,7 @@ func TestReturnsToItsVolume(t *testing.T) {
 // without it if it is ignorable.
 func TestExtenderUnavailable(t *testing.T) {
 	ns := newNamespace(t)
-	t.Run("they wait", func(t *testing.T) {
+	t.Run("pods wait", func(t *testing.T) {
 		s := startScheduler(t, schedule.Options{})
 		s.StopExtender()
 		c := createCluster(t, newCluster(ns, "waits", 3, 3, nil))
@@ -137,7 +137,7 @@ func TestExtenderUnavailable(t *testing.T) {
 		require.NoError(t, s.StartExtender(t.Context()))
 		checkSpread(t, c, awaitPlaced(t, c), zonesOfNodes(t))
 	})
-	t.Run("they do not", func(t *testing.T) {
+	t.Run("pods do not wait", func(t *testing.T) {
 		s := startScheduler(t, schedule.Options{ExtenderIgnorable: true})
 		s.StopExtender()
 		awaitPlaced(t, createCluster(t, newCluster(ns, "ignores", 3, 3, nil)))
@@ -175,10 +175,10 @@ func TestForeignPodIsScheduled(t *testing.T) {
 	startScheduler(t, schedule.Options{})
 	ns := newNamespace(t)
 	createFiller(t, ns, "other", "kwok-19", "1", "")
-	eventually(t, "it has a node", func() error {
+	eventually(t, "the pod has a node", func() error {
 		p, err := env.kube.CoreV1().Pods(ns).Get(t.Context(), "other", metav1.GetOptions{})
 		if err == nil && p.Spec.NodeName != "kwok-19" {
-			err = fmt.Errorf("it is on %q", p.Spec.NodeName)
+			err = fmt.Errorf("the pod is on %q", p.Spec.NodeName)
 		}
 		return err
 	})
@@ -215,7 +215,7 @@ func TestPreemption(t *testing.T) {
 	}
 	eventually(t, "the fillers run", func() error {
 		if !running("on-kwok-25") || !running("on-kwok-23") {
-			return fmt.Errorf("they do not")
+			return fmt.Errorf("not all pods are running")
 		}
 		return nil
 	})
@@ -227,6 +227,6 @@ func TestPreemption(t *testing.T) {
 	}))
 	on := awaitPlaced(t, createCluster(t, c))[naming.Store]
 	assert.ElementsMatch(t, []string{"kwok-22", "kwok-23"}, on)
-	assert.True(t, running("on-kwok-25"), "it was in nobody's way")
+	assert.True(t, running("on-kwok-25"), "the pod was in nobody's way")
 	assert.False(t, running("on-kwok-23"))
 }

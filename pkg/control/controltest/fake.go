@@ -171,7 +171,7 @@ func (f *Fake[T]) Apply(_ context.Context, want, live T) (bool, error) {
 	hash := desired.Hash(want)
 	if live != none {
 		if a, b := metav1.GetControllerOfNoCopy(want), metav1.GetControllerOfNoCopy(live); a != nil && (b == nil || a.UID != b.UID) {
-			return false, &control.ConflictError{Kind: f.kind, Name: want.GetName(), Cause: "it is a stranger's"}
+			return false, &control.ConflictError{Kind: f.kind, Name: want.GetName(), Cause: "it has another owner"}
 		}
 		if live.GetAnnotations()[naming.AnnotationAppliedHash] == hash {
 			return false, nil
@@ -238,7 +238,7 @@ func (f *Fake[T]) findUnreplaced(o T) (T, error) {
 }
 
 func (f *Fake[T]) conflictError(name string) error {
-	return apierrors.NewConflict(schema.GroupResource{Resource: f.kind}, name, fmt.Errorf("it is not the one that was seen"))
+	return apierrors.NewConflict(schema.GroupResource{Resource: f.kind}, name, fmt.Errorf("the object has changed"))
 }
 
 // applyMergePatch returns a copy of a map with a merge patch applied.

@@ -198,7 +198,7 @@ func (w *World) RunUntil(what string, seconds int, done func() bool) {
 			return
 		}
 	}
-	require.Fail(w.T, "it takes too long", "after %d s: %s\n%s", seconds, what, w.Describe())
+	require.Fail(w.T, "timed out", "after %d s: %s\n%s", seconds, what, w.Describe())
 }
 
 // IsSettled reports whether the cluster matches its spec, is healthy and runs no outdated pods.

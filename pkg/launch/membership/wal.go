@@ -19,7 +19,7 @@ const (
 	recordCRC      = 4
 )
 
-var errTruncated = errors.New("it ends too early")
+var errTruncated = errors.New("the record is truncated")
 
 // WALMemberID returns the ID of the member that wrote a write-ahead log of etcd. It needs the first bytes of
 // any segment. Each segment begins with two records: the running checksum, and the metadata with the IDs of

@@ -77,7 +77,7 @@ func podNames(n int32) []string {
 func requireSettled(t *testing.T, w *World) {
 	t.Helper()
 	w.RunUntil("PD is as it should be", 300, w.IsSettled)
-	w.RunUntil("it is at rest", 60, hasStoppedWriting(w))
+	w.RunUntil("the operator stops writing", 60, hasStoppedWriting(w))
 	n := w.Cluster.Spec.PD.Replicas
 	assert.Equal(t, podNames(n), memberPods(w))
 	for i := range n {
@@ -142,7 +142,7 @@ func TestReplicasChangedMidway(t *testing.T) {
 			probe := NewWorld(t, fullSync, pdReplicas(ways[0]))
 			probe.Cluster.Spec.PD.Replicas = ways[1]
 			seconds, moments, writes := 0, []int{}, 0
-			probe.RunUntil("it ends", 100, func() bool {
+			probe.RunUntil("the change is complete", 100, func() bool {
 				seconds++
 				if n := probe.WriteCount(); n != writes {
 					moments, writes = append(moments, seconds), n
@@ -170,8 +170,8 @@ func TestReplicasChangedMidway(t *testing.T) {
 func TestPDKeepsItsQuorum(t *testing.T) {
 	w := NewWorld(t, fullSync, pdReplicas(5))
 	w.Cluster.Spec.PD.Replicas = 1
-	w.RunUntil("it shrinks as far as possible", 300, func() bool { return len(memberPods(w)) == 3 })
-	w.RunUntil("it is at rest", 60, hasStoppedWriting(w))
+	w.RunUntil("PD shrinks as far as possible", 300, func() bool { return len(memberPods(w)) == 3 })
+	w.RunUntil("the operator stops writing", 60, hasStoppedWriting(w))
 	assert.Equal(t, podNames(3), memberPods(w))
 }
 

@@ -241,7 +241,7 @@ func TestScaleOut(t *testing.T) {
 	assert.Len(t, s.pdState(t, c).Members, 4)
 	assert.NotEmpty(t, s.requeues)
 
-	assert.Empty(t, s.runStep(t, c).Action, "it joins")
+	assert.Empty(t, s.runStep(t, c).Action, "the new PD joins")
 	s.Add(Pod(c, naming.PD, 3, Ready))
 	require.NoError(t, s.pd.StartMember("demo-pd-3"))
 	assert.Nil(t, s.runStep(t, c))
@@ -367,7 +367,7 @@ func TestChangeRefreshesPD(t *testing.T) {
 			err := s.act(t, v, step)
 			if test.err == "" {
 				assert.NoError(t, err)
-				assert.NotEmpty(t, s.requeues, "it is looked at again")
+				assert.NotEmpty(t, s.requeues, "the cluster is requeued")
 			} else {
 				assert.ErrorContains(t, err, test.err)
 			}

@@ -191,7 +191,7 @@ func TestRecoveredPDKeepsVolume(t *testing.T) {
 		meanwhile func(*fixture)
 		err       string // "" if the volume is deleted
 	}{
-		"it is back":              {nil, func(r *fixture) { modifyPod(r.Fakes, 1, Ready) }, "it is ready again"},
+		"it is back":              {nil, func(r *fixture) { modifyPod(r.Fakes, 1, Ready) }, "the PD is ready again"},
 		"it answers":              {nil, func(*fixture) {}, "its data may still be there: PD answers"},
 		"it does not answer":      {nil, func(r *fixture) { r.pd.StopMember("demo-pd-1") }, "its data may still be there: "},
 		"its data is lost":        {nil, func(r *fixture) { r.pd.RequireNewVolume("demo-pd-1") }, ""},

@@ -182,7 +182,7 @@ func checkDataLost(ctx context.Context, t *manager.Turn) error {
 	case err != nil:
 		return fmt.Errorf("check that the PD still fails: %w", err)
 	case pod != nil && observed.IsPodReady(pod):
-		return errors.New("it is ready again")
+		return errors.New("the PD is ready again")
 	case c.IsVolumeLost(&observed.Member{Pod: pod, Claim: m.Claim}):
 		return nil
 	case pod == nil || pod.Status.PodIP == "":

@@ -38,13 +38,13 @@ func TestReplacePDOnRequest(t *testing.T) {
 			w := NewWorld(t, fullSync)
 			before := w.Claim(naming.PD, ordinal).UID
 			requestReplacement(w, ordinal)
-			w.RunUntil("it is over", 300, isReplaced(w, ordinal, string(before)))
+			w.RunUntil("the replacement is complete", 300, isReplaced(w, ordinal, string(before)))
 			assert.Equal(t, []string{"demo-pd-0", "demo-pd-1", "demo-pd-2"}, memberPods(w))
 			w.Reset()
 			for range 20 {
 				w.Step()
 			}
-			assert.Empty(t, w.Writes(), "it is over")
+			assert.Empty(t, w.Writes(), "the operator has stopped writing")
 		})
 	}
 }
@@ -59,7 +59,7 @@ func TestReplacePDAfterDiskLoss(t *testing.T) {
 		w.Step()
 	}
 	assert.Nil(t, desired.PDReplacementFrom(w.Observe().StartConfigMap), "not yet")
-	w.RunUntil("it has been replaced", 300, isReplaced(w, 1, string(before)))
+	w.RunUntil("the PD has been replaced", 300, isReplaced(w, 1, string(before)))
 }
 
 // A PD is not replaced if it is one of two, or while another PD is not healthy.
@@ -93,7 +93,7 @@ func TestReplacementSurvivesCrashes(t *testing.T) {
 		return w, before
 	}
 	probe, before := begin(t)
-	probe.RunUntil("it is over", 300, isReplaced(probe, 1, before))
+	probe.RunUntil("the replacement is complete", 300, isReplaced(probe, 1, before))
 	writes := probe.WriteCount()
 	require.GreaterOrEqual(t, writes, 4)
 	for n := 1; n <= writes; n++ {
@@ -101,7 +101,7 @@ func TestReplacementSurvivesCrashes(t *testing.T) {
 			t.Run(fmt.Sprintf("at write %d, after it %v", n, after), func(t *testing.T) {
 				w, before := begin(t)
 				w.CrashAt(n, after)
-				w.RunUntil("it is over", 300, isReplaced(w, 1, before))
+				w.RunUntil("the replacement is complete", 300, isReplaced(w, 1, before))
 				assert.Len(t, memberPods(w), 3)
 			})
 		}

@@ -133,7 +133,7 @@ func TestRunUpgrade(t *testing.T) {
 		"another PD has died since": {func(_ *testing.T, r *fixture) { r.pd.StopMember("demo-pd-0") }, nil, "check the health of pod demo-pd-0"},
 		"another PD is sick":        {func(_ *testing.T, r *fixture) { r.pd.SetMode("demo-pd-0", pdtest.Garbage) }, nil, "check the health of pod demo-pd-0"},
 		"PD is silent":              {func(_ *testing.T, r *fixture) { r.pd.SetAllModes(pdtest.Panicking) }, nil, ""},
-		"the pod has changed since": {func(_ *testing.T, r *fixture) { modifyPod(r.Fakes, 2, func(p *corev1.Pod) { p.Labels["x"] = "y" }) }, nil, "not the one that was seen"},
+		"the pod has changed since": {func(_ *testing.T, r *fixture) { modifyPod(r.Fakes, 2, func(p *corev1.Pod) { p.Labels["x"] = "y" }) }, nil, "the object has changed"},
 		"the pod cannot be deleted": {func(_ *testing.T, r *fixture) { r.Pods.SetError(Delete, errors.New("refused")) }, nil, "refused"},
 	}
 	for name, test := range tests {

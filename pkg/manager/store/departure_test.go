@@ -33,20 +33,20 @@ func TestTombstoneNeedsTwoObservations(t *testing.T) {
 	for range 60 { // PD has drained the store long ago
 		r.advance(time.Second)
 	}
-	bury := func() {
+	tryTombstone := func() {
 		step := r.runStep(finish)
 		require.NotNil(t, step)
 		require.Equal(t, manager.Action("Drain"), step.Action, step.Message)
 	}
 	require.Equal(t, manager.Action("RetireVolume"), r.runStep(finish).Action)
-	bury()
+	tryTombstone()
 	assert.Equal(t, pdapi.Down, r.storeState(3), "seen once")
 	assert.Equal(t, []time.Duration{5 * time.Second}, r.requeues)
 	r.advance(time.Second)
-	bury()
+	tryTombstone()
 	assert.Equal(t, pdapi.Down, r.storeState(3), "too soon")
 	r.advance(5 * time.Second)
-	bury()
+	tryTombstone()
 	assert.Equal(t, pdapi.Tombstone, r.storeState(3))
 }
 

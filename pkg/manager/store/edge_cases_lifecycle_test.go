@@ -35,10 +35,10 @@ func TestScaleOutReverted(t *testing.T) {
 	w.Cluster.Spec.Store.Replicas = 4
 	w.RunUntil("the pod is there", 30, func() bool { return len(w.Observe().Store.Pods()) == 4 })
 	w.Cluster.Spec.Store.Replicas = 3
-	w.RunUntil("it has left", 300, w.IsSettled)
+	w.RunUntil("the fourth store is removed", 300, w.IsSettled)
 	delete(w.NeverStarts, "demo-store-3")
 	w.Cluster.Spec.Store.Replicas = 4
-	w.RunUntil("it has come", 300, w.IsSettled)
+	w.RunUntil("the fourth store is running", 300, w.IsSettled)
 }
 
 // A lost store with the highest ordinal is removed, not replaced, if it is no longer wanted.
@@ -47,7 +47,7 @@ func TestLostStoreIsScaledIn(t *testing.T) {
 	shortenTimeouts(w)
 	w.Cluster.Spec.Store.Replicas = 3
 	w.WipeVolume("demo-store-3")
-	w.RunUntil("it has left", 1500, w.IsSettled)
+	w.RunUntil("the lost store is removed", 1500, w.IsSettled)
 }
 
 // A spare is lost after it has taken over the replicas.

@@ -97,7 +97,7 @@ func (m *Manager) annotateLocations(ctx context.Context, c *observed.Cluster) er
 			continue
 		}
 		// Elasticell reads its location only at startup, so the first location holds for the life of the pod.
-		if _, told := observed.AnnotatedLocation(p); told {
+		if _, annotated := observed.AnnotatedLocation(p); annotated {
 			continue
 		}
 		at := observed.LocationOf(c.Object.Spec.Store.LocationLabels, p.Spec.NodeName, c.Nodes[p.Spec.NodeName])
@@ -184,7 +184,7 @@ func replacementOutlook(r *manager.Result, c *observed.Cluster, m *observed.Memb
 	case m.NotReportingFor <= failover.Period.Duration:
 		r.WillReplace = true
 		r.Requeue(failover.Period.Duration - m.NotReportingFor + time.Second)
-		return "; it is replaced unless it reports again within spec.store.failover.period"
+		return "; the store will be replaced unless it reports again within spec.store.failover.period"
 	case !IsDrainedWithoutReport(c, m):
 		until := ""
 		if isUpgradeUnderWay(c) {

@@ -133,7 +133,7 @@ func TestReportStores(t *testing.T) {
 	}{
 		"all is well": {PDState(c, Stores(3)), manager.Cause{}, manager.Cause{}},
 		"a silent store": {PDState(c, Stores(3), SetStore(2, NotReporting)), manager.Cause{},
-			manager.Cause{Reason: v1alpha1.ReasonStoreDown, Message: "store 2 in pod demo-store-1 does not report to PD; it is replaced unless it reports again within spec.store.failover.period"}},
+			manager.Cause{Reason: v1alpha1.ReasonStoreDown, Message: "store 2 in pod demo-store-1 does not report to PD; the store will be replaced unless it reports again within spec.store.failover.period"}},
 		"a full disk": {PDState(c, Stores(3), SetStore(2, func(s *pdapi.Store) { s.Capacity, s.Available = 1000, 199 })), manager.Cause{},
 			manager.Cause{Reason: v1alpha1.ReasonStoreFull, Message: "store 2 in pod demo-store-1 has a disk that is more than 80 % full, so PD gives it no new replicas; grow its volume, free disk space, or add stores"}},
 		"a disk that is nearly full": {PDState(c, Stores(3), SetStore(2, func(s *pdapi.Store) { s.Capacity, s.Available = 1000, 200 })), manager.Cause{}, manager.Cause{}},
@@ -142,7 +142,7 @@ func TestReportStores(t *testing.T) {
 		"a store that has just registered": {PDState(c, Stores(3), SetStore(3, NoHeartbeatYet), registeredAgo(3, 10*time.Second)),
 			manager.Cause{Reason: v1alpha1.ReasonWaitingForStores, Message: "waiting for store 3 in pod demo-store-2 to report to PD for the first time"}, manager.Cause{}},
 		"a store that has registered and is silent": {PDState(c, Stores(3), SetStore(3, NoHeartbeatYet), registeredAgo(3, time.Minute)), manager.Cause{},
-			manager.Cause{Reason: v1alpha1.ReasonStoreDown, Message: "store 3 in pod demo-store-2 does not report to PD; it is replaced unless it reports again within spec.store.failover.period"}},
+			manager.Cause{Reason: v1alpha1.ReasonStoreDown, Message: "store 3 in pod demo-store-2 does not report to PD; the store will be replaced unless it reports again within spec.store.failover.period"}},
 		"all stores are silent": {PDState(c, Stores(3), SetStore(1, NotReporting), SetStore(2, NotReporting), SetStore(3, NoHeartbeatYet)), manager.Cause{},
 			manager.Cause{Reason: v1alpha1.ReasonStoreDown, Message: "none of the 3 stores reports to PD, though PD answers the operator; they may still serve requests, so none is restarted or replaced; " +
 				"check cluster DNS, Service demo-pd-peer and network policies"}},

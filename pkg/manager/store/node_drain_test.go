@@ -60,7 +60,7 @@ func TestNodeDrainMovesLeadersFirst(t *testing.T) {
 		r.pd.Step()
 		r.advance(time.Second)
 	}
-	assert.Less(t, r.leaderCount(1), back, "they are kept away")
+	assert.Less(t, r.leaderCount(1), back, "leaders are kept away")
 
 	node = node.DeepCopy()
 	node.Spec.Unschedulable = false

@@ -54,7 +54,7 @@ func TestStoreLosesItsDisk(t *testing.T) {
 	for range 20 {
 		w.Step()
 	}
-	assert.Empty(t, w.Writes(), "it is over")
+	assert.Empty(t, w.Writes(), "the operator has stopped writing")
 }
 
 // A store that recovers by itself keeps its volume, and only the spare is removed.
@@ -92,8 +92,8 @@ func TestStoreIsReplacedOnDemand(t *testing.T) {
 			w := NewWorld(t, fullSync, storeReplicas(n))
 			before := w.Claim(naming.Store, 1).UID
 			requestReplacement(w, naming.Store, 1)
-			w.RunUntil("it has another volume", 300, func() bool { c := w.Claim(naming.Store, 1); return c != nil && c.UID != before })
-			w.RunUntil("it is over", 300, w.IsSettled)
+			w.RunUntil("the store has another volume", 300, func() bool { c := w.Claim(naming.Store, 1); return c != nil && c.UID != before })
+			w.RunUntil("the replacement is complete", 300, w.IsSettled)
 			assert.Equal(t, map[int32]int{3: 2, 4: 1}[n], countTombstones(w))
 			assert.Equal(t, map[int32]int{3: 2, 4: 0}[n], countWrites(w, "apply StatefulSet demo-store"), "a spare comes and goes")
 		})
@@ -104,7 +104,7 @@ func TestStoreIsReplacedOnDemand(t *testing.T) {
 func TestReplacementCancelled(t *testing.T) {
 	w := NewWorld(t, fullSync, storeReplicas(4))
 	requestReplacement(w, naming.Store, 1)
-	w.RunUntil("it is marked", 60, func() bool { return w.Observe().Store.Member(1).BeingReplaced() != 0 })
+	w.RunUntil("the claim is marked", 60, func() bool { return w.Observe().Store.Member(1).BeingReplaced() != 0 })
 	claim := w.Claim(naming.Store, 1).DeepCopy()
 	delete(claim.Annotations, naming.AnnotationReplace)
 	w.Claims.Add(claim)
@@ -124,8 +124,8 @@ func TestStoreDrainedByHand(t *testing.T) {
 			w.AllowStoppingLeaders = true
 			before := w.Claim(naming.Store, ordinal).UID
 			require.NoError(t, w.PD.MarkDown(w.Observe().Store.Named(naming.Pod("demo", naming.Store, ordinal)).Store.ID))
-			w.RunUntil("it has another volume", 300, func() bool { c := w.Claim(naming.Store, ordinal); return c != nil && c.UID != before })
-			w.RunUntil("it is over", 300, w.IsSettled)
+			w.RunUntil("the store has another volume", 300, func() bool { c := w.Claim(naming.Store, ordinal); return c != nil && c.UID != before })
+			w.RunUntil("the replacement is complete", 300, w.IsSettled)
 		})
 	}
 }
@@ -145,7 +145,7 @@ func TestReplacementSurvivesCrashes(t *testing.T) {
 	}
 	probe := begin()
 	before := string(probe.Claim(naming.Store, 1).UID)
-	probe.RunUntil("it is over", 600, replaced(probe, before))
+	probe.RunUntil("the replacement is complete", 600, replaced(probe, before))
 	writes := probe.WriteCount()
 	require.Greater(t, writes, 5)
 	for n := 1; n <= writes; n++ {
@@ -154,7 +154,7 @@ func TestReplacementSurvivesCrashes(t *testing.T) {
 				w := begin()
 				before := string(w.Claim(naming.Store, 1).UID)
 				w.CrashAt(n, after)
-				w.RunUntil("it is over", 600, replaced(w, before))
+				w.RunUntil("the replacement is complete", 600, replaced(w, before))
 				assert.Equal(t, 2, countTombstones(w), "the store, and the spare")
 			})
 		}

@@ -357,5 +357,5 @@ func TestIsDrainedWithoutReport(t *testing.T) {
 	dead.Store.Member(1).ListedCells = dead.PDState.Cells[:1]
 	assert.False(t, store.IsDrainedWithoutReport(dead, dead.Store.Member(1)), "PD lists a cell for it")
 	alive := v(removedFromCells(2, 4))
-	assert.False(t, store.IsDrainedWithoutReport(alive, alive.Store.Member(1)), "a store that reports is drained, not buried")
+	assert.False(t, store.IsDrainedWithoutReport(alive, alive.Store.Member(1)), "a store that reports is drained, not treated as lost")
 }

@@ -80,7 +80,7 @@ func TestStoresScaleIn(t *testing.T) {
 	for range 20 {
 		w.Step()
 	}
-	assert.Empty(t, w.Writes(), "it is over")
+	assert.Empty(t, w.Writes(), "the operator has stopped writing")
 }
 
 func TestStoresScaleOutAndIn(t *testing.T) {
@@ -146,8 +146,8 @@ func TestHeartbeatRevertsDown(t *testing.T) {
 			w.Step()
 			require.Equal(t, pdapi.Up, w.Observe().Store.Named("demo-store-3").Store.State)
 			w.Cluster.Spec.Store.Replicas = want
-			w.RunUntil("it ends", 300, w.IsSettled)
-			w.RunUntil("it is at rest", 60, hasStoppedWriting(w))
+			w.RunUntil("the removal ends", 300, w.IsSettled)
+			w.RunUntil("the operator stops writing", 60, hasStoppedWriting(w))
 			assert.Equal(t, want == 3, observed.IsRetired(w.Claim(naming.Store, 3)))
 			assert.Equal(t, 1, countTombstones(w), "etcd has Down all the same")
 		})
@@ -207,7 +207,7 @@ func TestSingleStoreUpgrades(t *testing.T) {
 	})
 	w.AllowStoppingLeaders = true
 	w.Cluster.Spec.Store.Image = "store:2"
-	w.RunUntil("it runs the new image", 60, w.IsSettled)
+	w.RunUntil("the store runs the new image", 60, w.IsSettled)
 	assert.Equal(t, 1, w.Pods.Count(Delete))
 }
 
@@ -236,8 +236,8 @@ func testCrashAtEachWrite(t *testing.T, newWorld func(*testing.T) *World, change
 	t.Helper()
 	w := newWorld(t)
 	change(w.Cluster)
-	w.RunUntil("it ends without a crash", 300, w.IsSettled)
-	w.RunUntil("it is at rest", 30, hasStoppedWriting(w))
+	w.RunUntil("the operation ends without a crash", 300, w.IsSettled)
+	w.RunUntil("the operator stops writing", 30, hasStoppedWriting(w))
 	want, total := finalState(w), w.WriteCount()
 	require.NotZero(t, total)
 	// Except for the first write, a crash before a write is a crash after the previous one.
@@ -245,8 +245,8 @@ func testCrashAtEachWrite(t *testing.T, newWorld func(*testing.T) *World, change
 		w := newWorld(t)
 		w.CrashAt(max(k, 1), k > 0)
 		change(w.Cluster)
-		w.RunUntil(fmt.Sprintf("it ends after a crash at write %d", k), 300, w.IsSettled)
-		w.RunUntil("it is at rest", 30, hasStoppedWriting(w))
+		w.RunUntil(fmt.Sprintf("the operation ends after a crash at write %d", k), 300, w.IsSettled)
+		w.RunUntil("the operator stops writing", 30, hasStoppedWriting(w))
 		assert.Equal(t, want, finalState(w), "crash at write %d", k)
 	}
 }
@@ -301,7 +301,7 @@ func TestStatefulSetDeletedDuringRemoval(t *testing.T) {
 				}
 				w.DeleteStatefulSet(naming.Store, cascade)
 				w.RunUntil("3 stores remain", 300, w.IsSettled)
-				w.RunUntil("it is at rest", 60, hasStoppedWriting(w))
+				w.RunUntil("the operator stops writing", 60, hasStoppedWriting(w))
 				assert.Equal(t, 1, countTombstones(w))
 				assert.Nil(t, w.Claim(naming.Store, 3))
 			})

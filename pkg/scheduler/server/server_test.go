@@ -88,7 +88,7 @@ func TestTwoPodsAtOnce(t *testing.T) {
 	answered := make(chan []string)
 	go func() { answered <- *w.filter(second, "a", "b", "c").NodeNames }()
 	w.updatePod(pod("demo", naming.Store, 0, "b")) // kube-scheduler has bound the first
-	assert.Equal(t, []string{"a", "c"}, <-answered, "it waits for that, and not in vain")
+	assert.Equal(t, []string{"a", "c"}, <-answered, "the second request waits for the first pod")
 }
 
 func TestZonesNeedNoWait(t *testing.T) {
@@ -354,7 +354,7 @@ func TestTwoPreemptionsAtOnce(t *testing.T) {
 	answered := make(chan []string)
 	go func() { answered <- w.preemptableNodes(second, all...) }()
 	w.updatePod(nominatedPod(0, "b"))
-	assert.Equal(t, []string{"a", "c", "d"}, <-answered, "it waits for that, and not in vain")
+	assert.Equal(t, []string{"a", "c", "d"}, <-answered, "the second request waits for the first pod")
 
 	w.updatePod(nominatedPod(0, ""))
 	w.server.now = func() time.Time { return time.Now().Add(nominationTimeout) }

@@ -122,7 +122,7 @@ func (c *Cluster) AwaitStatusLine(t *testing.T, texts ...string) {
 		}
 		for _, text := range texts {
 			if !strings.Contains(line, text) {
-				return fmt.Errorf("it says %q", line)
+				return fmt.Errorf("the status says %q", line)
 			}
 		}
 		return nil
@@ -178,7 +178,7 @@ func (c *Cluster) AwaitReplacementPod(t *testing.T, name string, old types.UID) 
 		case p.UID == old:
 			return errors.New("the old one is still there")
 		case !IsPodReady(p):
-			return fmt.Errorf("it is not ready: %s", p.Status.Phase)
+			return fmt.Errorf("the pod is not ready: %s", p.Status.Phase)
 		}
 		return nil
 	})

@@ -62,7 +62,7 @@ func retagArchive(in io.Reader, out io.Writer, name string) error {
 		}
 	}
 	if !found {
-		return errors.New("it is no docker archive: it has no manifest.json")
+		return errors.New("not a Docker archive: manifest.json is missing")
 	}
 	return w.Close()
 }

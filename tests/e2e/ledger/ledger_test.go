@@ -171,7 +171,7 @@ func TestUnansweredWrites(t *testing.T) {
 			assert.Empty(t, v.Lost)
 			assert.Empty(t, v.Inconsistent)
 			assert.NotEmpty(t, r.Failed)
-			assert.Zero(t, r.GaveUp, "they were tried again")
+			assert.Zero(t, r.GaveUp, "the writes were retried")
 			assert.Greater(t, m.connections, 4, "on other connections")
 		})
 	}

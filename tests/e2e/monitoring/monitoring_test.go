@@ -160,7 +160,7 @@ func awaitTargets(t *testing.T, w *harness.World, want ...string) {
 		}
 		slices.Sort(scraped)
 		if scraped = slices.Compact(scraped); !slices.Equal(scraped, want) {
-			return fmt.Errorf("it scrapes %q", scraped)
+			return fmt.Errorf("Prometheus scrapes %q", scraped)
 		}
 		return nil
 	})

@@ -77,7 +77,7 @@ func awaitPDIdle(t *testing.T, c *harness.Cluster) {
 			busy = time.Now()
 		}
 		if still := time.Since(busy); still < quietPeriod {
-			return fmt.Errorf("it had %.0f s ago", still.Seconds())
+			return fmt.Errorf("PD was busy %.0f s ago", still.Seconds())
 		}
 		return nil
 	})

@@ -78,7 +78,7 @@ func TestRestartWhileCellsSplit(t *testing.T) {
 		requireExit(t, s.Process, 1, "duplicated cell for split")
 		before := c.StoreByAddr(s).Status.LastHeartbeatTS
 		c.StartStore(s)
-		testcluster.Await(t, 20*time.Second, "it reports", func() bool { return c.StoreByAddr(s).Status.LastHeartbeatTS > before })
+		testcluster.Await(t, 20*time.Second, "the store reports", func() bool { return c.StoreByAddr(s).Status.LastHeartbeatTS > before })
 	}
 }
 

@@ -260,13 +260,13 @@ func TestStalledLeaderIsWedged(t *testing.T) {
 		return next != nil
 	})
 	stalled.Thaw()
-	testcluster.Await(t, 10*time.Second, "it knows that it lost", func() bool { return contains(stalled.Log(), "PD leadership lost") })
+	testcluster.Await(t, 10*time.Second, "the stalled PD knows that it lost", func() bool { return contains(stalled.Log(), "PD leadership lost") })
 	next.Kill()
 	third := c.AwaitLeader()
 	require.NotEqual(t, stalled.Name, third.Name)
 	a, err := stalled.CallAPI("GET", systemPath, "")
 	require.NoError(t, err)
-	require.Equal(t, http.StatusOK, a.Status, "it still forwards")
+	require.Equal(t, http.StatusOK, a.Status, "the stalled PD still forwards")
 }
 
 // A PD leader that was removed from the members keeps leading, although its etcd has ended. Another PD leads
@@ -292,7 +292,7 @@ func TestRemovedLeaderKeepsLeading(t *testing.T) {
 	}
 	a, err := victim.CallAPI("DELETE", "/pd/api/v1/stores/1", "")
 	require.NoError(t, err)
-	assert.Zero(t, a.Code, "it even writes: %s", a.Error)
+	assert.Zero(t, a.Code, "the removed PD even writes: %s", a.Error)
 
 	victim.Terminate()
 	testcluster.Await(t, 20*time.Second, "another leads", func() bool { l := c.FindLeader(); return l != nil })
@@ -347,7 +347,7 @@ func TestMemberLosesItsData(t *testing.T) {
 	addMember(t, c, victim)
 	lose()
 	c.StartPD(victim, "-initial-cluster-state=existing")
-	testcluster.Await(t, 2*time.Minute, "it answers", func() bool {
+	testcluster.Await(t, 2*time.Minute, "the PD answers", func() bool {
 		a, err := victim.CallAPI("GET", systemPath, "")
 		return err == nil && a.Status == http.StatusOK
 	})

@@ -71,7 +71,7 @@ func TestFirstHeartbeat(t *testing.T) {
 	testcluster.Await(t, 10*time.Second, "bootstrapped", func() bool { return c.System().AlreadyBootstrapped })
 	began := time.Now()
 	assert.EqualValues(t, unknownTS, c.StoreByAddr(s).Status.LastHeartbeatTS)
-	testcluster.Await(t, 20*time.Second, "it reports", func() bool { return c.StoreByAddr(s).Status.LastHeartbeatTS > 0 })
+	testcluster.Await(t, 20*time.Second, "the store reports", func() bool { return c.StoreByAddr(s).Status.LastHeartbeatTS > 0 })
 	assert.Greater(t, time.Since(began), 2*time.Second)
 
 	var fs syscall.Statfs_t
@@ -123,7 +123,7 @@ func TestAddressChanges(t *testing.T) {
 		other.Terminate()
 		c.StartStore(other)
 	}
-	testcluster.Await(t, 2*time.Minute, "it can lead", offered)
+	testcluster.Await(t, 2*time.Minute, "the store can lead", offered)
 	c.AwaitFull(2 * time.Minute)
 }
 

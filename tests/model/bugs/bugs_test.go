@@ -72,7 +72,7 @@ func requireCaught(t *testing.T, b Bug) {
 func failureLine(out string) string {
 	for line := range strings.Lines(out) {
 		line = strings.TrimSpace(line)
-		if strings.HasPrefix(line, "second ") || strings.Contains(line, "undisturbed") || strings.Contains(line, "it does not come") || strings.Contains(line, "written") {
+		if strings.HasPrefix(line, "second ") || strings.Contains(line, "undisturbed") || strings.Contains(line, "does not finish") || strings.Contains(line, "written") {
 			return line
 		}
 	}

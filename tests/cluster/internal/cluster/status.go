@@ -114,7 +114,7 @@ func (s Status) Write(out io.Writer) error {
 	fmt.Fprintf(w, "cluster\t%s\nkubeconfig\t%s\nprograms\t%s\nstate\t%s\napiserver\t%s, %s\n",
 		s.Name, s.Kubeconfig, s.Bin, s.StateDir, s.Server, s.APIServer)
 	if !s.Complete {
-		fmt.Fprintf(w, "\n`up` did not come to its end\n")
+		fmt.Fprintf(w, "\n`up` did not finish\n")
 	}
 	if len(s.Nodes) > 0 {
 		fmt.Fprintf(w, "\nNODE\tZONE\tIP\tSTATE\tREADY\n")

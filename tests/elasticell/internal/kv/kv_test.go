@@ -58,7 +58,7 @@ func TestEmptyValueReadsAsMissing(t *testing.T) {
 	m := memoryMap{}
 	assert.Equal(t, "+OK\r\n", string(Apply(m, [][]byte{[]byte("set"), []byte("x"), {}})))
 	assert.Equal(t, "$-1\r\n", string(Apply(m, splitWords("get x"))))
-	assert.Equal(t, ":0\r\n", string(Apply(m, splitWords("setnx x 1"))), "it is there")
+	assert.Equal(t, ":0\r\n", string(Apply(m, splitWords("setnx x 1"))), "the key exists")
 }
 
 func TestWritesGoThroughTheLog(t *testing.T) {

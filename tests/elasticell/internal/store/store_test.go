@@ -137,7 +137,7 @@ func TestCanRemoveMember(t *testing.T) {
 	now := time.Now()
 	p.leaderSince, p.leaderIndex = now.Add(-time.Minute), 6
 	p.heard[12], p.heard[13] = now, now.Add(-time.Minute)
-	assert.False(t, p.canRemoveMember(12, now, 2*time.Second), "it has not followed this leader yet")
+	assert.False(t, p.canRemoveMember(12, now, 2*time.Second), "the member has not followed this leader yet")
 	assert.True(t, p.canRemoveMember(13, now, 2*time.Second))
 }
 

@@ -173,7 +173,7 @@ func TestStoreIsMuteAfterFailedLookup(t *testing.T) {
 	s.transport.send(known)
 	select {
 	case <-received:
-		t.Fatal("it still speaks")
+		t.Fatal("the store still sends messages")
 	case <-time.After(300 * time.Millisecond):
 	}
 }
