@@ -4,9 +4,11 @@
 package bugs
 
 import (
+	"cmp"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -16,7 +18,7 @@ import (
 
 const root = "../../.."
 
-// Every bug can still be planted.
+// Every bug can still be planted, and the test that must catch it still exists.
 func TestBugsCanBePlanted(t *testing.T) {
 	assert.GreaterOrEqual(t, len(Planted), 20)
 	record, err := os.ReadFile(filepath.Join(repositoryRoot(t), "docs", "track-record.md"))
@@ -30,7 +32,20 @@ func TestBugsCanBePlanted(t *testing.T) {
 		assert.NoError(t, err, b.Name)
 		assert.False(t, names[b.Name], "two bugs %q", b.Name)
 		names[b.Name] = true
+		assert.True(t, hasCatchingTest(t, b), "bug %q names test %s, which does not exist", b.Name, b.Caught)
 	}
+}
+
+// hasCatchingTest reports whether the package of a bug's test declares that test.
+func hasCatchingTest(t *testing.T, b Bug) bool {
+	files, err := filepath.Glob(filepath.Join(repositoryRoot(t), cmp.Or(b.Unit, "tests/model"), "*_test.go"))
+	require.NoError(t, err)
+	name, _, _ := strings.Cut(b.Caught, "/")
+	return slices.ContainsFunc(files, func(file string) bool {
+		text, err := os.ReadFile(file)
+		require.NoError(t, err)
+		return strings.Contains(string(text), "func "+name)
+	})
 }
 
 // Every bug is caught. Each of them needs its own build, so this is part of the full run only.

@@ -26,7 +26,7 @@ var Planted = []Bug{
 		File:   "pkg/control/writer.go",
 		Old:    "	if err != nil && !apierrors.IsNotFound(err) {\n		return fmt.Errorf(\"delete %s %s: %w\"",
 		New:    "	if apierrors.IsConflict(err) {\n		err = w.client(seen.GetNamespace()).Delete(ctx, seen.GetName(), metav1.DeleteOptions{})\n	}\n	if err != nil && !apierrors.IsNotFound(err) {\n		return fmt.Errorf(\"delete %s %s: %w\"",
-		Caught: "TestExactAnswers/autoscaling-on-and-off", Only: "conflict",
+		Caught: "TestAnswers/autoscaling-on-and-off", Only: "conflict",
 	},
 	{
 		Name:   "a claim that has changed since is set aside nevertheless",
@@ -125,10 +125,17 @@ var Planted = []Bug{
 	},
 	{
 		Name:   "stores are stopped with leaders on them",
+		File:   "pkg/manager/store/upgrade.go",
+		Old:    "!done {\n		return err\n	}\n	if t.Action != restartNow {",
+		New:    "!done && leaders == 0 {\n		return err\n	}\n	if false {",
+		Caught: "TestUndisturbed/upgrade-store",
+	},
+	{
+		Name:   "leaders that have not moved are overlooked",
 		File:   "pkg/manager/store/checks.go",
 		Old:    "len(transfers) > 0 {",
 		New:    "len(transfers) < 0 {",
-		Caught: "TestUndisturbed/upgrade-store",
+		Caught: "TestLeaderReturnsBeforeRestart", Unit: "pkg/manager/store",
 	},
 	{
 		Name:   "a store on a cordoned node is let go with leaders on it",
@@ -200,7 +207,7 @@ var Planted = []Bug{
 		File:   "pkg/controller/controller.go",
 		Old:    "		c.queue.AddRateLimited(k)\n		c.recordSync(took, \"conflict\")",
 		New:    "		c.queue.Forget(k)\n		c.recordSync(took, \"conflict\")",
-		Caught: "TestExactAnswers/autoscaling-on-and-off", Only: "conflict",
+		Caught: "TestAnswers/autoscaling-on-and-off", Only: "conflict",
 	},
 	{
 		Name:   "a status is written in each sync",
