@@ -132,7 +132,7 @@ func measureNoOpSyncs(ctx context.Context, r *rig, o *operator, count int) ([]fi
 	profiled := make(chan error, 1)
 	go func() { profiled <- o.saveProfile("no-op-cpu", "profile?seconds=5") }()
 	calls, began := r.world.CountPDCalls(), time.Now()
-	before, after, err := r.syncAllAtOnce(ctx, o, float64(20*count))
+	before, after, err := r.syncAllAtOnce(ctx, o)
 	if err := errors.Join(err, <-profiled); err != nil {
 		return nil, err
 	}
@@ -174,13 +174,14 @@ func (r *rig) syncOneByOne(ctx context.Context, o *operator, count int) (float64
 	return 1000 * quantile(before, after, metricSyncs, 0.99), err
 }
 
-// syncAllAtOnce syncs all clusters at once until the wanted number of syncs is reached. It returns the
-// operator's metrics before and after.
-func (r *rig) syncAllAtOnce(ctx context.Context, o *operator, wanted float64) (before, after metrics, err error) {
+// syncAllAtOnce syncs all clusters at once, again and again. It returns the operator's metrics before and after.
+func (r *rig) syncAllAtOnce(ctx context.Context, o *operator) (before, after metrics, err error) {
+	// Clusters that were created together are polled together, so the calls to PD must be counted for a whole interval.
+	const window = 30 * time.Second
 	if before, err = o.metrics(); err != nil {
 		return nil, nil, err
 	}
-	for i := 0; after == nil || after.sum(metricSyncs)-before.sum(metricSyncs) < wanted; i++ {
+	for i, began := 0, time.Now(); time.Since(began) < window; i++ {
 		body := fmt.Sprintf(`{"metadata":{"labels":{"touched":"%d"}}}`, i)
 		if _, err := r.kube.CoreV1().Nodes().Patch(ctx, fmt.Sprintf("node-%d", i%nodeCount+1), types.MergePatchType, []byte(body), metav1.PatchOptions{}); err != nil {
 			return nil, nil, fmt.Errorf("touch node: %w", err)
@@ -188,13 +189,9 @@ func (r *rig) syncAllAtOnce(ctx context.Context, o *operator, wanted float64) (b
 		if err := sleep(ctx, 100*time.Millisecond); err != nil {
 			return nil, nil, err
 		}
-		if i%10 == 9 {
-			if after, err = o.metrics(); err != nil {
-				return nil, nil, err
-			}
-		}
 	}
-	return before, after, nil
+	after, err = o.metrics()
+	return before, after, err
 }
 
 // measureEditLatency adds a store to some clusters one by one, while the PD of another cluster
