@@ -74,7 +74,7 @@ func TestGateway(t *testing.T) {
 	assert.ErrorContains(t, connect("shop", "wrong").Get(ctx, "a").Err(), "WRONGPASS")
 
 	proxy := c.Pods(t, naming.Proxy)[0]
-	for range 2 { // the launcher restarts the proxy the first time, and the kubelet the second time
+	for range 5 { // the launcher restarts the proxy four times, and the kubelet the fifth time
 		harness.KillProgram(t, &proxy, string(naming.Proxy), "/usr/local/bin/proxy")
 		for range 100 {
 			require.Equal(t, "1", reports.Get(ctx, "a").Val(), "the gateway waits for the next proxy")

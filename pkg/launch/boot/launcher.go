@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -58,23 +59,35 @@ type ExitError struct{ Code int }
 
 func (e ExitError) Error() string { return fmt.Sprintf("the program exited with code %d", e.Code) }
 
-// restartWindow is how long a program must have run without a failure to be restarted at once. Otherwise the
-// kubelet restarts the container. It delays repeated restarts by up to 5 minutes, and if it delays two stores
-// at the same time, that is an outage.
-const restartWindow = 10 * time.Minute
+// The launcher restarts a program up to maxRestarts times within restartWindow. After that the kubelet restarts the
+// container, with a delay of up to 5 minutes. If another store is down, that delay is an outage. One restart is not
+// enough: a starting store exits each time a PD leader without a quorum fails to register it.
+const (
+	maxRestarts   = 4
+	restartWindow = 10 * time.Minute
+	// minStartInterval keeps a program that fails at once from using up its restarts in an instant.
+	minStartInterval = time.Second
+)
 
 // Run runs the program, and restarts it after a failure, until it is told to stop or the program fails too
 // often. It returns nil if ctx ends while it waits.
 func (l *Launcher) Run(ctx context.Context) error {
-	var lastFailure time.Time
+	var restarts []time.Time
 	for {
+		nextStart := time.After(minStartInterval)
 		err := l.waitAndRun(ctx)
+		restarts = slices.DeleteFunc(restarts, func(at time.Time) bool { return time.Since(at) >= restartWindow })
 		var ended ExitError
-		if ctx.Err() != nil || !errors.As(err, &ended) || !lastFailure.IsZero() && time.Since(lastFailure) < restartWindow {
+		if ctx.Err() != nil || !errors.As(err, &ended) || len(restarts) == maxRestarts {
 			return err
 		}
-		lastFailure = time.Now()
+		restarts = append(restarts, time.Now())
 		l.Log.Warn("the program has failed; restarting it", "code", ended.Code)
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-nextStart:
+		}
 	}
 }
 

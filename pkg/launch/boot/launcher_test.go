@@ -192,21 +192,37 @@ func TestPodFromEnv(t *testing.T) {
 	require.ErrorContains(t, err, "metadata.name")
 }
 
-// The launcher restarts a failed program at once, but leaves a second failure within 10 minutes to the
-// kubelet.
-func TestRestartsFailedProgramOnce(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		f := newFixture(t, "demo-proxy-x")
-		f.setPlan(proxyPlan(f))
-		var starts []time.Duration
-		began := time.Now()
-		f.launcher.RunProgram = func(context.Context, string, []string) error {
-			starts = append(starts, time.Since(began))
-			time.Sleep(map[int]time.Duration{1: time.Hour, 2: time.Hour, 3: time.Minute}[len(starts)])
-			return ExitError{Code: 2}
-		}
-		assert.Equal(t, ExitError{Code: 2}, f.launcher.Run(t.Context()))
-		assert.Equal(t, []time.Duration{0, time.Hour, 2 * time.Hour}, starts)
-		assert.Contains(t, f.log.String(), "the program has failed; restarting it")
-	})
+// The launcher restarts a failed program, but leaves the fifth failure within 10 minutes to the kubelet.
+func TestRestartsFailedProgram(t *testing.T) {
+	tests := map[string]struct {
+		failsAfter []int // seconds; the next run succeeds
+		starts     []int
+		err        error
+	}{
+		"two failures in one election": {[]int{3, 2}, []int{0, 3, 5}, nil},
+		"rare failures":                {[]int{200, 200, 200, 200, 200}, []int{0, 200, 400, 600, 800, 1000}, nil},
+		"frequent failures":            {[]int{60, 60, 60, 60, 60}, []int{0, 60, 120, 180, 240}, ExitError{Code: 2}},
+		"the program cannot start":     {[]int{0, 0, 0, 0, 0}, []int{0, 1, 2, 3, 4}, ExitError{Code: 2}},
+	}
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f := newFixture(t, "demo-proxy-x")
+				f.setPlan(proxyPlan(f))
+				var starts []int
+				f.launcher.RunProgram = func(context.Context, string, []string) error {
+					run := len(starts)
+					starts = append(starts, int(time.Since(f.began).Seconds()))
+					if run == len(test.failsAfter) {
+						return nil
+					}
+					time.Sleep(time.Duration(test.failsAfter[run]) * time.Second)
+					return ExitError{Code: 2}
+				}
+				assert.Equal(t, test.err, f.launcher.Run(t.Context()))
+				assert.Equal(t, test.starts, starts)
+				assert.Contains(t, f.log.String(), "the program has failed; restarting it")
+			})
+		})
+	}
 }

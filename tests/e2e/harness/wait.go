@@ -55,6 +55,9 @@ func (w *World) DescribeOnFailure(t *testing.T, namespace string) {
 	})
 }
 
+// lastTerminations shows how restarted containers ended, with the end of their logs.
+const lastTerminations = `{range .items[*]}{.metadata.name} {.status.containerStatuses[*].lastState.terminated}{"\n"}{end}`
+
 func (w *World) describeNamespace(namespace string) string {
 	var b strings.Builder
 	show := func(args ...string) {
@@ -69,6 +72,7 @@ func (w *World) describeNamespace(namespace string) string {
 	for _, pod := range w.unreadyPods(namespace) {
 		show("--namespace="+namespace, "logs", pod, "--all-containers", "--tail=30")
 	}
+	show("--namespace="+namespace, "get", "pods", "--output", "jsonpath="+lastTerminations)
 	if namespace == OperatorNamespace {
 		return b.String()
 	}
