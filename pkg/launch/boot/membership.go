@@ -29,19 +29,16 @@ func (l *Launcher) checkMembership(ctx context.Context, values launch.Values, wa
 	if wait != nil || err != nil {
 		return wait, err
 	}
-	if missing := l.unconnectedPDs(planned); len(missing) > 0 && waited < connectWait {
-		return &Wait{For: "the other PDs' pods", Detail: "no connection to " + strings.Join(missing, ", ") + " yet"}, nil
-	}
 	data, err := readPDData(l.Plan.DataDir)
 	if err != nil {
 		return nil, err
 	}
-	verdict := membership.Decide(membership.Facts{
-		Self:    l.Pod.Name,
-		Planned: planned,
-		Data:    data,
-		Answers: l.askOtherPDs(ctx, planned),
-	})
+	missing := l.unconnectedPDs(planned)
+	facts := membership.Facts{Self: l.Pod.Name, Planned: planned, Data: data, Answers: l.askOtherPDs(ctx, planned)}
+	if len(missing) > 0 && waited < connectWait && !membership.IsKnownMember(facts) {
+		return &Wait{For: "the other PDs' pods", Detail: "no connection to " + strings.Join(missing, ", ") + " yet"}, nil
+	}
+	verdict := membership.Decide(facts)
 	if !verdict.MayStart {
 		return &Wait{For: verdict.WaitFor, Detail: verdict.Detail, NeedsEmptyVolume: verdict.NeedsEmptyVolume}, nil
 	}
@@ -66,7 +63,7 @@ func (l *Launcher) readMembership() (launch.Membership, *Wait, error) {
 }
 
 // connectWait is how long a PD waits for connections to the pods of the other PDs. A new pod has none yet,
-// and what the other PDs know of it matters.
+// and what the other PDs know of it matters. A known member does not wait, since the quorum may depend on it.
 const connectWait = 5 * time.Second
 
 // unconnectedPDs returns the other PDs whose pods do not answer.

@@ -90,6 +90,23 @@ func TestPDWaitsForOtherPods(t *testing.T) {
 	})
 }
 
+// A PD that returns while another PD is lost restores the quorum, so it starts as soon as a member knows it.
+func TestKnownPDDoesNotWaitForLostPod(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newEmptyPD(t, launch.ClusterExisting)
+		f.writeWAL()
+		planned := twoPDs(launch.ClusterExisting)
+		planned.Members = append(planned.Members, plannedMember(2, "pd-2"))
+		f.writeMembership(planned)
+		f.network.unconnected = []string{"pd-2"}
+		f.startLauncher()
+		f.requireWaiting("no connection to pd-2 yet")
+		f.answerWithMembers(listedMember(walOwner, "pd-1", 1, true))
+		f.advance(time.Second)
+		f.requireStarted("existing", bothPDs+",pd-2=http://127.2.0.2:2380")
+	})
+}
+
 // When PD is scaled out, the operator first updates the membership and then adds the member. The PD must not
 // start before both have happened.
 func TestPDJoins(t *testing.T) {

@@ -5,6 +5,7 @@ package membership
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/deepfabric/elasticell-operator/pkg/launch"
 )
@@ -69,6 +70,14 @@ func decideRestart(f Facts, self launch.PDMember) Verdict {
 			f.Data.MemberID, denial.From.Name, m))
 	}
 	return waitForEmptyVolume(remedy, "the volume holds the data of a member that was removed: "+describeAnswers(trusted))
+}
+
+// IsKnownMember reports whether a PD has data, and another PD lists the owner of that data as a member.
+func IsKnownMember(f Facts) bool {
+	self, planned := f.Planned.Member(f.Self)
+	return planned && f.Data.HasWAL && slices.ContainsFunc(trustedAnswers(f.Answers), func(a Answer) bool {
+		return listsDataOwner(a.Members, f.Data, self)
+	})
 }
 
 // listsDataOwner reports whether the members include the owner of the data on the volume.
