@@ -30,6 +30,9 @@ const (
 	PlannedWaitLimit = time.Second
 	// NodeLossWaitLimit is the longest that a client may wait after a node loses its power.
 	NodeLossWaitLimit = 5 * time.Second
+	// QuorumLossWaitLimit applies if a second node fails before the first node runs its pods again. No cell has a
+	// quorum until the kubelet has started the pods (4 s), and PD may then need an election (7 s) to accept the store.
+	QuorumLossWaitLimit = 15 * time.Second
 )
 
 // RunUnderLoad calls act while a ledger writes and reads through the proxies. It fails the test if a request
@@ -68,7 +71,7 @@ func (c *Cluster) RunFailure(t *testing.T, name, prefix string, act func()) {
 
 // RunNodeLoss is RunFailure for the loss of nodes. Kubernetes keeps sending clients to the proxies of a lost
 // node for a while, so these clients connect to a proxy on another node. No client may wait longer than
-// NodeLossWaitLimit for any one loss.
+// NodeLossWaitLimit, or QuorumLossWaitLimit if several nodes are lost.
 func (c *Cluster) RunNodeLoss(t *testing.T, name, prefix string, nodes []string, act func()) {
 	t.Helper()
 	address := ""
@@ -84,9 +87,13 @@ func (c *Cluster) RunNodeLoss(t *testing.T, name, prefix string, nodes []string,
 	began := time.Now()
 	report, verdict := c.runWithLedgerAt(t, address, prefix, act)
 	row := proof.NewRow(name+", at a surviving proxy", time.Since(began), report, verdict)
-	row.Within = report.Longest <= NodeLossWaitLimit
+	limit := NodeLossWaitLimit
+	if len(nodes) > 1 {
+		limit = QuorumLossWaitLimit
+	}
+	row.Within = report.Longest <= limit
 	require.NoError(t, proof.AppendRow(row))
-	assert.LessOrEqual(t, report.Longest, NodeLossWaitLimit, "the longest wait after a node was lost; %s", report)
+	assert.LessOrEqual(t, report.Longest, limit, "the longest wait after a node was lost; %s", report)
 }
 
 // runWithLedger calls act under the load of a ledger whose clients connect to the proxies' Service.

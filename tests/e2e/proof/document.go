@@ -47,7 +47,7 @@ func Tables(rows []Row) string {
 		b.WriteString("\n")
 	}
 	table("Planned work. The limits are 0 lost or swapped, no wait above 1 s, and 0 failed attempts.", true)
-	table("Failures. The limit is 0 lost or swapped. Clients of a surviving proxy may wait 5 s.", false)
+	table("Failures. The limit is 0 lost or swapped. Clients of a surviving proxy may wait 5 s, or 15 s if two nodes are down.", false)
 	return b.String()
 }
 

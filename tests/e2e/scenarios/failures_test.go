@@ -5,6 +5,7 @@ package scenarios
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -129,6 +130,10 @@ func TestNodePowerLoss(t *testing.T) {
 		})
 	}
 	awaitPDIdle(t, c)
+	// In the worst case, the second node also holds PD's leader.
+	if i := slices.Index(nodes, c.NodeOfPod(t, c.AwaitReady(t).Status.PD.Leader)); i >= 0 {
+		nodes[1], nodes[i] = nodes[i], nodes[1]
+	}
 	c.RunNodeLoss(t, "a second node loses its power while the first comes back", "power-race", nodes[:2], func() {
 		lose(nodes[0])
 		w.ChangeNode(t, "start", nodes[0])
