@@ -86,11 +86,14 @@ func TestRestartWhileCellsSplit(t *testing.T) {
 // CELL_CRASH_ON_DESTROY it dies once when it finds out.
 func TestReturnAfterPeersWereRemoved(t *testing.T) {
 	t.Parallel()
-	c := startWithoutProxies(t, 3, testcluster.Options{PDFlags: []string{"-interval-store-down=3"}, StoreFlags: []string{"-limit-peer-down=2"}})
+	c := startWithoutProxies(t, 3, testcluster.Options{
+		// PD must not move a leader to the dead store, since that would block the cell for five minutes.
+		PDFlags: []string{"-interval-store-down=3", "-limit-schedule-leader=0"}, StoreFlags: []string{"-limit-peer-down=2"},
+	})
 	s := c.Stores[2]
 	info := c.StoreByAddr(s)
 	s.Kill()
-	testcluster.Await(t, 2*time.Minute, "its peers are out, though nothing replaces them", func() bool {
+	testcluster.Await(t, 2*time.Minute, "PD has removed the peers of the dead store, though nothing replaces them", func() bool {
 		return len(cellsOnStore(c, info.Meta.ID)) == 0
 	})
 	assert.Equal(t, 2, c.System().ReplicasNotFullCellCount)
