@@ -30,7 +30,7 @@ func TestRetagArchiveRejectsBadInput(t *testing.T) {
 		files []string
 		want  string
 	}{
-		{"no docker archive", []string{"index.json", "{}"}, "no docker archive"},
+		{"no docker archive", []string{"index.json", "{}"}, "not a Docker archive"},
 		{"two images", []string{"manifest.json", "[{},{}]"}, "holds 2 images"},
 		{"no JSON", []string{"manifest.json", "x"}, "read manifest.json"},
 	}
