@@ -4,6 +4,7 @@
 package manager
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -108,12 +109,9 @@ func parseWindow(w *v1alpha1.UpdateWindow, defaultZone string) (*window, error) 
 	if known, ok := parsedWindows.Get(key); ok {
 		return known.(*window), nil
 	}
-	name := w.Timezone
-	if name == "" {
-		name = defaultZone
-	}
+	name := cmp.Or(w.Timezone, defaultZone)
 	zone, err := time.LoadLocation(name)
-	if err != nil || name == time.Local.String() { // Local differs between processes
+	if err != nil || zone == time.Local { // Local differs between processes
 		return nil, fmt.Errorf("timezone: there is no time zone %q; use a name such as Europe/Berlin", name)
 	}
 	schedule, err := scheduleParser.Parse(w.Schedule)

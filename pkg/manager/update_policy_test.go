@@ -172,3 +172,13 @@ func TestListNames(t *testing.T) {
 	assert.Equal(t, "demo-store-0 and demo-store-1", ListNames(pods(0, 1)))
 	assert.Equal(t, "demo-store-0 to demo-store-2, demo-store-9 and demo-store-11", ListNames(pods(0, 1, 2, 9, 11)))
 }
+
+// The operator's image has no /etc/localtime. Go then calls the local time zone "UTC", like the default of the spec.
+func TestWindowsWorkInTheZoneOfTheOperator(t *testing.T) {
+	before := time.Local
+	t.Cleanup(func() { time.Local = before })
+	time.Local = time.FixedZone("UTC", 0)
+	c := controltest.Cluster("demo")
+	c.Spec.UpdatePolicy = windows("", "7 7 7 7 *")
+	assert.False(t, DecideUpdates(c, controltest.Now()).Invalid)
+}
