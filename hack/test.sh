@@ -45,7 +45,7 @@ unit() {
 # between goroutines, but would take minutes with the race detector.
 raced_workloads='create|upgrade-all|pd-5-to-3|store-5-to-3|grow-volumes|replace-pd|replace-store|drain-a-node|lost-node'
 
-# computing are the suites that keep all cores busy. Their low priority leaves room for habits.
+# computing are the suites that keep all cores busy. Their low priority leaves room for quirks.
 computing() {
 	renice -n 10 "$BASHPID" >/dev/null
 	raced "operator" . ./...
@@ -57,8 +57,8 @@ computing() {
 	raced "model, raced" tests -count=1 -run="^TestUndisturbed$/^($raced_workloads)$" ./model
 }
 
-# habits tests the programs of the stand-in, and mostly waits for them.
-habits() { suite "habits of the stand-in" tests/elasticell -count=1 -timeout=20m ./habits; }
+# quirks tests the programs of the stand-in, and mostly waits for them.
+quirks() { suite "quirks of the stand-in" tests/elasticell -count=1 -timeout=20m ./quirks; }
 
 # model runs the operator in a simulated Kubernetes with all kinds of faults.
 model() { suite "model" tests -count=1 -timeout=150m ./model ./model/bugs; }
@@ -84,10 +84,10 @@ all() {
 	hack/when-idle.sh hack/test.sh events model >"$out/model.json" &
 	local model=$!
 	trap 'jobs -p | xargs --no-run-if-empty kill' EXIT
-	(habits && exit "$failed") >"$out/habits.json" &
+	(quirks && exit "$failed") >"$out/quirks.json" &
 	(computing && exit "$failed") || failed=1
 	wait $! || failed=1
-	cat "$out/habits.json"
+	cat "$out/quirks.json"
 	alone
 	wait "$model" || failed=1
 	cat "$out/model.json"

@@ -15,9 +15,9 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/cmd/internal/app"
 	"github.com/deepfabric/elasticell-operator/pkg/client/clientset/versioned"
-	"github.com/deepfabric/elasticell-operator/pkg/console"
-	"github.com/deepfabric/elasticell-operator/pkg/forward"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
+	"github.com/deepfabric/elasticell-operator/pkg/tools/console"
+	"github.com/deepfabric/elasticell-operator/pkg/tools/portforward"
 )
 
 // run serves the page until ctx ends.
@@ -34,7 +34,7 @@ func run(ctx context.Context, o options) error {
 	pd := pdapi.NewFactory(pdapi.Options{UserAgent: "cell-console/" + version})
 	connect := func([]corev1.Pod) pdapi.Factory { return pd }
 	if o.kubeconfig != "" { // outside of Kubernetes, no pod can be reached directly
-		connect = forward.NewDialer(config, kube).PDs
+		connect = portforward.NewDialer(config, kube).PDs
 	}
 	var as func(token string) (versioned.Interface, error)
 	if o.allowChanges {

@@ -25,12 +25,12 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/cmd/internal/app"
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	"github.com/deepfabric/elasticell-operator/pkg/controller"
+	"github.com/deepfabric/elasticell-operator/pkg/controller/cellcluster"
+	"github.com/deepfabric/elasticell-operator/pkg/controller/prober"
 	"github.com/deepfabric/elasticell-operator/pkg/metrics"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/pdstate"
-	"github.com/deepfabric/elasticell-operator/pkg/serving"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
 )
 
 // run starts everything and returns when ctx ends or the lease is lost.
@@ -58,7 +58,7 @@ func run(ctx context.Context, o options) error {
 		return err
 	}
 	defer stopEvents()
-	c, err := controller.New(controller.Options{
+	c, err := cellcluster.New(cellcluster.Options{
 		Kube: kube, Cells: cells, Events: events,
 		PD:                  newPDFactory(m, &f),
 		LauncherImage:       o.launcherImage,
@@ -69,7 +69,7 @@ func run(ctx context.Context, o options) error {
 		ClusterResources:    o.clusterResources,
 		Workers:             o.workers,
 		Poll:                pdstate.Options{IdleInterval: o.pollInterval, BusyInterval: o.pollBusyInterval},
-		ReadKeys:            serving.ReadKeys,
+		ReadKeys:            prober.ReadKeys,
 		WatchFailed:         m.CountWatchFailure,
 		Metrics:             m,
 		Operations:          metrics.NewOperations(registry),

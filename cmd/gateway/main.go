@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/deepfabric/elasticell-operator/pkg/gateway"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/gateway"
 )
 
 // version is set by the linker.

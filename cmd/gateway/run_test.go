@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/deepfabric/elasticell-operator/pkg/gateway"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/gateway"
 )
 
 // The operator shows this error in the status of the cluster.

@@ -24,10 +24,10 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	"github.com/deepfabric/elasticell-operator/pkg/capture"
 	"github.com/deepfabric/elasticell-operator/pkg/client/clientset/versioned"
-	"github.com/deepfabric/elasticell-operator/pkg/forward"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
+	"github.com/deepfabric/elasticell-operator/pkg/tools/capture"
+	"github.com/deepfabric/elasticell-operator/pkg/tools/portforward"
 )
 
 // app is what all commands share.
@@ -37,7 +37,7 @@ type app struct {
 
 	// These are set by connect.
 	capture.Clients
-	dialer    *forward.Dialer
+	dialer    *portforward.Dialer
 	namespace string
 }
 
@@ -60,7 +60,7 @@ func (a *app) connect() error {
 	if a.Kube, err = kubernetes.NewForConfig(compact); err != nil {
 		return err
 	}
-	a.dialer = forward.NewDialer(config, a.Kube)
+	a.dialer = portforward.NewDialer(config, a.Kube)
 	a.PD = a.dialer.PDs
 	return nil
 }

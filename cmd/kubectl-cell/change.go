@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/deepfabric/elasticell-operator/pkg/capture"
-	"github.com/deepfabric/elasticell-operator/pkg/cli"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
+	"github.com/deepfabric/elasticell-operator/pkg/tools/capture"
+	"github.com/deepfabric/elasticell-operator/pkg/tools/cli"
 )
 
 func addYesFlag(c *cobra.Command, yes *bool) {

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"github.com/deepfabric/elasticell-operator/pkg/capture"
-	"github.com/deepfabric/elasticell-operator/pkg/cli"
+	"github.com/deepfabric/elasticell-operator/pkg/tools/capture"
+	"github.com/deepfabric/elasticell-operator/pkg/tools/cli"
 )
 
 func (a *app) plan() *cobra.Command {

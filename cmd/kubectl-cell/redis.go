@@ -19,8 +19,8 @@ import (
 	"golang.org/x/term"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/deepfabric/elasticell-operator/pkg/capture"
-	"github.com/deepfabric/elasticell-operator/pkg/cli"
+	"github.com/deepfabric/elasticell-operator/pkg/tools/capture"
+	"github.com/deepfabric/elasticell-operator/pkg/tools/cli"
 )
 
 func (a *app) redis() *cobra.Command {

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/deepfabric/elasticell-operator/pkg/cli"
+	"github.com/deepfabric/elasticell-operator/pkg/tools/cli"
 )
 
 func (a *app) report() *cobra.Command {

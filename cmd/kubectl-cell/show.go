@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/deepfabric/elasticell-operator/pkg/capture"
-	"github.com/deepfabric/elasticell-operator/pkg/cli"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
+	"github.com/deepfabric/elasticell-operator/pkg/tools/capture"
+	"github.com/deepfabric/elasticell-operator/pkg/tools/cli"
 )
 
 // watchInterval is the time between two looks at a cluster that is watched.

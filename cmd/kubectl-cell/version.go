@@ -7,7 +7,7 @@ import (
 	"runtime/debug"
 	"strings"
 
-	"github.com/deepfabric/elasticell-operator/pkg/cli"
+	"github.com/deepfabric/elasticell-operator/pkg/tools/cli"
 )
 
 // version is set by the linker.

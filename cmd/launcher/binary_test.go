@@ -19,8 +19,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/deepfabric/elasticell-operator/pkg/launch"
-	"github.com/deepfabric/elasticell-operator/pkg/launch/link"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/link"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
@@ -74,9 +74,9 @@ func TestBinaryIsSmall(t *testing.T) {
 // The launcher runs in every pod and must stay small. It may import only protowire from other modules, and
 // from this one only naming, PD's client and the packages under launch.
 func TestBinaryImportsLittle(t *testing.T) {
-	allowed := append(listImports(t, "google.golang.org/protobuf/encoding/protowire"), module+"/cmd/launcher", module+"/pkg/naming", module+"/pkg/pdapi", module+"/pkg/rescue")
+	allowed := append(listImports(t, "google.golang.org/protobuf/encoding/protowire"), module+"/cmd/launcher", module+"/pkg/naming", module+"/pkg/pdapi", module+"/pkg/internal/panics")
 	for _, path := range listImports(t, ".") {
-		ours := strings.HasPrefix(path+"/", module+"/pkg/launch/")
+		ours := strings.HasPrefix(path+"/", module+"/pkg/agent/startplan/")
 		assert.True(t, ours || slices.Contains(allowed, path), "cmd/launcher imports %s", path)
 	}
 }
@@ -128,15 +128,15 @@ func storeCommand(t *testing.T, pd, stateDir string, args ...string) *exec.Cmd {
 	t.Helper()
 	shell, err := exec.LookPath("sh")
 	require.NoError(t, err)
-	plan, err := launch.Encode(launch.Plan{
-		Version: launch.PlanVersion, Component: naming.Store, Cluster: "cell/demo", Pods: []string{pd},
+	plan, err := startplan.Encode(startplan.Plan{
+		Version: startplan.PlanVersion, Component: naming.Store, Cluster: "cell/demo", Pods: []string{pd},
 		Program: shell, Args: args, StateDir: stateDir, Location: true,
 	})
 	require.NoError(t, err)
 	annotations := filepath.Join(t.TempDir(), "annotations")
 	require.NoError(t, os.WriteFile(annotations, []byte("cell.deepfabric.com/zone=\"z1\"\ncell.deepfabric.com/rack=\"r1\"\n"), 0o600))
 	cmd := exec.Command(buildLauncher(t), "store", "--annotations", annotations)
-	cmd.Env = []string{"POD_NAME=demo-store-0", "POD_NAMESPACE=cell", "POD_IP=127.0.8.2", "NODE_NAME=node-1", "TZ=Asia/Shanghai", launch.PlanVariable + "=" + plan}
+	cmd.Env = []string{"POD_NAME=demo-store-0", "POD_NAMESPACE=cell", "POD_IP=127.0.8.2", "NODE_NAME=node-1", "TZ=Asia/Shanghai", startplan.PlanVariable + "=" + plan}
 	cmd.Stderr = os.Stderr
 	return cmd
 }

@@ -10,9 +10,9 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/deepfabric/elasticell-operator/pkg/launch"
-	"github.com/deepfabric/elasticell-operator/pkg/launch/boot"
-	"github.com/deepfabric/elasticell-operator/pkg/launch/pushed"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/launcher"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/launcher/pushed"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
@@ -20,8 +20,8 @@ import (
 func bootCommand(component naming.Component) func(context.Context, environment, []string) error {
 	return func(ctx context.Context, env environment, args []string) error {
 		flags := newFlags(string(component), env)
-		membership := flags.String("join", launch.MembershipPath, "the membership of PD")
-		annotations := flags.String("annotations", launch.AnnotationsPath, "the pod's annotations, written by the downward API")
+		membership := flags.String("join", startplan.MembershipPath, "the membership of PD")
+		annotations := flags.String("annotations", startplan.AnnotationsPath, "the pod's annotations, written by the downward API")
 		locationWait := flags.Duration("location-wait", 10*time.Second, "how long to wait for zone and rack before the remembered ones are used")
 		metrics := flags.String("metrics", "", "[HOST]:PORT to which the program pushes its metrics, and where they are served")
 		rest, err := parseArgs(flags, args)
@@ -31,22 +31,22 @@ func bootCommand(component naming.Component) func(context.Context, environment, 
 		if len(rest) > 0 {
 			return fmt.Errorf("%w: takes no arguments, got %q", errUsage, rest)
 		}
-		pod, err := boot.PodFromEnv(env.getenv)
+		pod, err := launcher.PodFromEnv(env.getenv)
 		if err != nil {
 			return err
 		}
-		plan, err := boot.ReadPlan(component, env.getenv(launch.PlanVariable))
+		plan, err := launcher.ReadPlan(component, env.getenv(startplan.PlanVariable))
 		if err != nil {
 			return err
 		}
 		log := slog.New(slog.NewTextHandler(env.stderr, nil)).With("launcher", component, "pod", pod.Name)
-		status := &boot.WaitStatus{}
-		link, err := boot.NewLink(pod, plan, status, log)
+		status := &launcher.WaitStatus{}
+		link, err := launcher.NewLink(pod, plan, status, log)
 		if err != nil {
 			return err
 		}
-		network := boot.NewLinkNetwork(link)
-		launcher := boot.Launcher{
+		network := launcher.NewLinkNetwork(link)
+		launcher := launcher.Launcher{
 			Pod: pod, Plan: plan, MembershipPath: *membership, AnnotationsPath: *annotations, LocationWait: *locationWait,
 			RetryInterval: 200 * time.Millisecond, LogInterval: 10 * time.Second,
 			Network: network, WaitStatus: status, RunProgram: env.runProgram, Log: log,

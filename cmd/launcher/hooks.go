@@ -12,9 +12,9 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/deepfabric/elasticell-operator/pkg/launch/drain"
-	"github.com/deepfabric/elasticell-operator/pkg/launch/probe"
-	"github.com/deepfabric/elasticell-operator/pkg/launch/sockets"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/launcher/prestop"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/launcher/probe"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/launcher/sockets"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
@@ -105,7 +105,7 @@ func runDrain(ctx context.Context, env environment, args []string) error {
 	if err != nil {
 		return err
 	}
-	result, err := drain.Wait(ctx, drain.Options{Grace: *grace, Max: *limit, Interval: 200 * time.Millisecond},
+	result, err := prestop.Wait(ctx, prestop.Options{Grace: *grace, Max: *limit, Interval: 200 * time.Millisecond},
 		func() (int, error) { return sockets.CountClients(env.procNet, port) })
 	if err != nil {
 		return err

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/deepfabric/elasticell-operator/pkg/launch/atomicfile"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/launcher/atomicfile"
 )
 
 // runInstall copies this program to where a container with another image can run it.

@@ -11,7 +11,7 @@ import (
 	"os/exec"
 	"syscall"
 
-	"github.com/deepfabric/elasticell-operator/pkg/launch/boot"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/launcher"
 )
 
 // runProgram runs a program until it ends. When ctx ends, it sends SIGTERM and keeps waiting. Only the
@@ -32,9 +32,9 @@ func runProgram(ctx context.Context, program string, argv []string) error {
 		return err
 	}
 	if status, ok := failed.Sys().(syscall.WaitStatus); ok && status.Signaled() {
-		return boot.ExitError{Code: 128 + int(status.Signal())} // like a shell
+		return launcher.ExitError{Code: 128 + int(status.Signal())} // like a shell
 	}
-	return boot.ExitError{Code: failed.ExitCode()}
+	return launcher.ExitError{Code: failed.ExitCode()}
 }
 
 // raiseFileLimit lets the program open as many files as the container allows. A store keeps thousands open.

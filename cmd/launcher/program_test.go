@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/deepfabric/elasticell-operator/pkg/launch/boot"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/launcher"
 )
 
 func TestRunProgram(t *testing.T) {
@@ -22,8 +22,8 @@ func TestRunProgram(t *testing.T) {
 		want         error
 	}{
 		{"it succeeds", `[ "$0 $1" = "name argument" ]`, nil},
-		{"it fails", "exit 7", boot.ExitError{Code: 7}},
-		{"it is killed", "kill -KILL $$", boot.ExitError{Code: 137}},
+		{"it fails", "exit 7", launcher.ExitError{Code: 7}},
+		{"it is killed", "kill -KILL $$", launcher.ExitError{Code: 137}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -47,5 +47,5 @@ func TestRunProgramForwardsStop(t *testing.T) {
 		return err == nil
 	}, 30*time.Second, 5*time.Millisecond, "the program runs")
 	stop()
-	assert.Equal(t, boot.ExitError{Code: 5}, <-done)
+	assert.Equal(t, launcher.ExitError{Code: 5}, <-done)
 }

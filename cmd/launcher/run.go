@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/deepfabric/elasticell-operator/pkg/launch/boot"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/launcher"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
@@ -56,7 +56,7 @@ func run(ctx context.Context, args []string, env environment) int {
 			continue
 		}
 		err := c.run(ctx, env, args[1:])
-		var exit boot.ExitError
+		var exit launcher.ExitError
 		switch {
 		case errors.As(err, &exit):
 			return exit.Code

@@ -32,7 +32,7 @@ func runCommand(t *testing.T, env map[string]string, args ...string) commandResu
 		getenv: func(name string) string { return env[name] },
 		stdout: &stdout, stderr: &stderr,
 		runProgram: func(context.Context, string, []string) error { return nil },
-		procNet:    "../../pkg/launch/sockets/testdata/net",
+		procNet:    "../../pkg/agent/launcher/sockets/testdata/net",
 	})
 	return commandResult{code, stdout.String(), stderr.String()}
 }

@@ -60,13 +60,11 @@ var clockCalls = regexp.MustCompile(`\btime\.(Now|Since|Until|Sleep|After|AfterF
 
 // Packages that make decisions must get the time from their callers.
 func TestNoClockInDecisions(t *testing.T) {
-	for _, dir := range []string{"apis", "naming", "topology", "desired", "observed", "manager", "launch", "scheduler/predicates"} {
+	for _, dir := range []string{"apis", "naming", "topology", "desired", "observed", "manager", "agent/startplan", "scheduler/predicates"} {
 		require.NoError(t, filepath.WalkDir(filepath.Join("..", "..", "pkg", dir), func(path string, entry fs.DirEntry, err error) error {
 			switch {
 			case err != nil:
 				return err
-			case entry.IsDir() && filepath.Base(filepath.Dir(path)) == "launch":
-				return filepath.SkipDir // the packages below it carry out plans and need the time
 			case entry.IsDir() || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go"):
 				return nil
 			}

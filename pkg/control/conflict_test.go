@@ -15,9 +15,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
+	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/control"
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
-	"github.com/deepfabric/elasticell-operator/pkg/launch"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
@@ -105,7 +105,7 @@ func TestApplyRefusesIdenticalForeignObject(t *testing.T) {
 		Data:       map[string]string{"precious": "x"},
 	}, metav1.CreateOptions{FieldManager: "kubectl-create"})
 	require.NoError(t, err)
-	want, err := desired.StartConfigMap(w.cluster, launch.Membership{State: launch.ClusterNew, Members: []launch.PDMember{desired.PDMember(w.cluster, 0)}}, nil)
+	want, err := desired.StartConfigMap(w.cluster, startplan.Membership{State: startplan.ClusterNew, Members: []startplan.PDMember{desired.PDMember(w.cluster, 0)}}, nil)
 	require.NoError(t, err)
 	_, err = w.controls.ConfigMaps.Apply(t.Context(), want, nil)
 	var conflict *control.ConflictError

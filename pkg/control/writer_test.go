@@ -104,7 +104,7 @@ func TestApplyCreates(t *testing.T) {
 	p := w.lastPatch(t)
 	assert.Equal(t, types.ApplyPatchType, p.PatchType)
 	assert.Equal(t, "cell-operator", p.PatchOptions.FieldManager)
-	assert.False(t, *p.PatchOptions.Force, "the object might be a stranger's")
+	assert.False(t, *p.PatchOptions.Force, "the object might have another owner")
 	assert.Equal(t, control.Ref{Kind: "Service", Name: "demo-pd"}, w.unseenWrite())
 
 	var body map[string]any

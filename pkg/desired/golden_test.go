@@ -16,8 +16,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
+	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	"github.com/deepfabric/elasticell-operator/pkg/launch"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
@@ -51,7 +51,7 @@ func allObjects(t *testing.T, c *v1alpha1.CellCluster) map[string]metav1.Object 
 		add("autoscaler", autoscaler, nil)
 	}
 	add("networkpolicy", NetworkPolicy(c, "cell-system"), nil)
-	start, err := StartConfigMap(c, launch.Membership{State: launch.ClusterNew, Members: []launch.PDMember{PDMember(c, 0), PDMember(c, 1)}}, nil)
+	start, err := StartConfigMap(c, startplan.Membership{State: startplan.ClusterNew, Members: []startplan.PDMember{PDMember(c, 0), PDMember(c, 1)}}, nil)
 	add("configmap", start, err)
 	return out
 }

@@ -10,20 +10,20 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	"github.com/deepfabric/elasticell-operator/pkg/launch"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
 // StartConfigMap returns the ConfigMap with the membership that PD pods start with. The membership is the
 // only input of a start that can change during a pod's life; the flags are part of the pod. The ConfigMap
 // also records the PD that is being replaced, which only the operator reads.
-func StartConfigMap(c *v1alpha1.CellCluster, membership launch.Membership, replacement *PDReplacement) (*corev1.ConfigMap, error) {
-	text, err := launch.EncodeMembership(membership)
+func StartConfigMap(c *v1alpha1.CellCluster, membership startplan.Membership, replacement *PDReplacement) (*corev1.ConfigMap, error) {
+	text, err := startplan.EncodeMembership(membership)
 	if err != nil {
 		return nil, fmt.Errorf("build PD's membership: %w", err)
 	}
-	data := map[string]string{launch.MembershipKey: text}
+	data := map[string]string{startplan.MembershipKey: text}
 	if replacement != nil {
 		text, err := json.Marshal(replacement)
 		if err != nil {
@@ -61,8 +61,8 @@ func PDReplacementFrom(m *corev1.ConfigMap) *PDReplacement {
 }
 
 // PDMember returns the membership entry of the PD with this ordinal.
-func PDMember(c *v1alpha1.CellCluster, ordinal int32) launch.PDMember {
-	return launch.PDMember{
+func PDMember(c *v1alpha1.CellCluster, ordinal int32) startplan.PDMember {
+	return startplan.PDMember{
 		Name:      naming.Pod(c.Name, naming.PD, ordinal),
 		PeerURL:   naming.PDMemberURL(ordinal, naming.PDPeerPort),
 		ClientURL: naming.PDMemberURL(ordinal, naming.PDClientPort),

@@ -48,14 +48,14 @@ func canReach(t *testing.T, policy *networkingv1.NetworkPolicy, who client, port
 var (
 	outsider   = client{}
 	neighbour  = client{"ns", map[string]string{"app": "shop"}}
-	stranger   = client{"other", map[string]string{"app": "shop"}}
+	foreign    = client{"other", map[string]string{"app": "shop"}}
 	operator   = client{"cell-system", map[string]string{naming.LabelName: "cell-operator"}}
 	impostor   = client{"other", operator.labels}
 	member     = client{"ns", naming.Labels("demo", naming.Store)}
 	foreigner  = client{"ns", naming.Labels("other", naming.Store)}
 	namesake   = client{"other", member.labels}
 	allClients = map[string]client{
-		"outsider": outsider, "neighbour": neighbour, "stranger": stranger, "operator": operator, "impostor": impostor,
+		"outsider": outsider, "neighbour": neighbour, "foreign": foreign, "operator": operator, "impostor": impostor,
 		"member": member, "member of another cluster": foreigner, "member of a cluster of the same name": namesake,
 	}
 )
@@ -102,7 +102,7 @@ func TestNetworkPolicySettings(t *testing.T) {
 	c.Spec.NetworkPolicy.Ingress = []networkingv1.NetworkPolicyIngressRule{ingressRule(nil, naming.MetricsPort)}
 	policy := NetworkPolicy(c, "cell-system")
 	assert.True(t, canReach(t, policy, neighbour, naming.ProxyRedisPort))
-	assert.False(t, canReach(t, policy, stranger, naming.ProxyRedisPort))
+	assert.False(t, canReach(t, policy, foreign, naming.ProxyRedisPort))
 	assert.True(t, canReach(t, policy, operator, naming.ProxyRedisPort), "the operator reads keys there if there is no gateway")
 	assert.True(t, canReach(t, policy, outsider, naming.MetricsPort))
 

@@ -12,8 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
+	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	"github.com/deepfabric/elasticell-operator/pkg/launch"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
@@ -52,7 +52,7 @@ func pdReadinessProbe() *corev1.Probe {
 	}
 }
 
-func pdPlan(c *v1alpha1.CellCluster) launch.Plan {
+func pdPlan(c *v1alpha1.CellCluster) startplan.Plan {
 	config := c.Spec.PD.Config
 	args := []string{
 		"-name=${POD_NAME}",
@@ -76,22 +76,22 @@ func pdPlan(c *v1alpha1.CellCluster) launch.Plan {
 		args = appendIntFlag(args, "-limit-schedule-cell=", l.Cell)
 		args = appendIntFlag(args, "-limit-schedule-replica=", l.Replica)
 	}
-	return launch.Plan{
+	return startplan.Plan{
 		Component: naming.PD,
 		Program:   "/usr/local/bin/pd",
 		Args:      append(args, c.Spec.PD.ExtraArgs...),
 	}
 }
 
-func encodePlan(c *v1alpha1.CellCluster, p launch.Plan) (string, error) {
-	p.Version = launch.PlanVersion
+func encodePlan(c *v1alpha1.CellCluster, p startplan.Plan) (string, error) {
+	p.Version = startplan.PlanVersion
 	p.Cluster = c.Namespace + "/" + c.Name
 	p.Pods = []string{naming.PeerHost(c.Namespace, c.Name, naming.PD), naming.PeerHost(c.Namespace, c.Name, naming.Store)}
 	if p.Component != naming.Proxy {
 		p.DataDir, p.StateDir = naming.DataDir, naming.StateDir
 		p.TakeOver = c.Annotations[naming.AnnotationTakeOver]
 	}
-	text, err := launch.Encode(p)
+	text, err := startplan.Encode(p)
 	if err != nil {
 		return "", fmt.Errorf("make the start plan of %s: %w", p.Component, err)
 	}

@@ -17,8 +17,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	"github.com/deepfabric/elasticell-operator/pkg/launch"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
@@ -37,12 +37,12 @@ func podTemplates(t *testing.T, c *v1alpha1.CellCluster) map[naming.Component]*c
 }
 
 // decodePlan returns the start plan that the launcher finds in a pod of this template.
-func decodePlan(t *testing.T, template *corev1.PodTemplateSpec) launch.Plan {
+func decodePlan(t *testing.T, template *corev1.PodTemplateSpec) startplan.Plan {
 	t.Helper()
 	env := template.Spec.Containers[0].Env
-	i := slices.IndexFunc(env, func(e corev1.EnvVar) bool { return e.Name == launch.PlanVariable })
+	i := slices.IndexFunc(env, func(e corev1.EnvVar) bool { return e.Name == startplan.PlanVariable })
 	require.GreaterOrEqual(t, i, 0)
-	plan, err := launch.Decode([]byte(expandLikeKubelet(env[i].Value, func(string) (string, bool) { return "EXPANDED", true })))
+	plan, err := startplan.Decode([]byte(expandLikeKubelet(env[i].Value, func(string) (string, bool) { return "EXPANDED", true })))
 	require.NoError(t, err)
 	return plan
 }
@@ -115,11 +115,11 @@ func countArg(args []string, want string) int {
 // Programs must listen on addresses where the other members can find them, as the real Elasticell requires.
 func TestPlanAddresses(t *testing.T) {
 	made := podTemplates(t, smallCluster(t))
-	values := launch.Values{
-		launch.PodName: "demo-pd-1", launch.PodIP: "10.0.0.7", launch.MemberIP: "127.9.0.1",
-		launch.InitialCluster: "x", launch.InitialClusterState: "new", launch.Zone: "z", launch.Rack: "r",
+	values := startplan.Values{
+		startplan.PodName: "demo-pd-1", startplan.PodIP: "10.0.0.7", startplan.MemberIP: "127.9.0.1",
+		startplan.InitialCluster: "x", startplan.InitialClusterState: "new", startplan.Zone: "z", startplan.Rack: "r",
 	}
-	fill := func(c naming.Component) launch.FilledPlan {
+	fill := func(c naming.Component) startplan.FilledPlan {
 		start, err := decodePlan(t, made[c]).Fill(values)
 		require.NoError(t, err)
 		return start
@@ -242,19 +242,19 @@ func TestProxyWithoutGateway(t *testing.T) {
 
 func TestStartConfigMap(t *testing.T) {
 	c := smallCluster(t)
-	membership := launch.Membership{State: launch.ClusterExisting, Members: []launch.PDMember{PDMember(c, 0), PDMember(c, 2)}}
+	membership := startplan.Membership{State: startplan.ClusterExisting, Members: []startplan.PDMember{PDMember(c, 0), PDMember(c, 2)}}
 	made, err := StartConfigMap(c, membership, nil)
 	require.NoError(t, err)
-	back, err := launch.DecodeMembership([]byte(made.Data[launch.MembershipKey]))
+	back, err := startplan.DecodeMembership([]byte(made.Data[startplan.MembershipKey]))
 	require.NoError(t, err)
 	assert.Equal(t, membership, back)
-	assert.Equal(t, launch.PDMember{
+	assert.Equal(t, startplan.PDMember{
 		Name:      "demo-pd-2",
 		PeerURL:   "http://127.2.0.2:2380",
 		ClientURL: "http://127.2.0.2:2379",
 	}, back.Members[1])
 	assert.Len(t, made.Data, 1)
 
-	_, err = StartConfigMap(c, launch.Membership{State: launch.ClusterNew}, nil)
+	_, err = StartConfigMap(c, startplan.Membership{State: startplan.ClusterNew}, nil)
 	assert.ErrorContains(t, err, "members", "a membership of nobody must not reach a pod")
 }

@@ -10,8 +10,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	"github.com/deepfabric/elasticell-operator/pkg/launch"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
@@ -101,7 +101,7 @@ func containerEnv(c *v1alpha1.CellCluster, component componentParts) []corev1.En
 		env = append(env, corev1.EnvVar{Name: "TZ", Value: c.Spec.Timezone})
 	}
 	env = append(env, component.spec.Env...)
-	return append(env, corev1.EnvVar{Name: launch.PlanVariable, Value: escapeVariableReferences(component.plan)})
+	return append(env, corev1.EnvVar{Name: startplan.PlanVariable, Value: escapeVariableReferences(component.plan)})
 }
 
 // escapeVariableReferences escapes $(NAME) and $$, which Kubernetes would otherwise expand in the values of

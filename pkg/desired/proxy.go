@@ -12,8 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
+	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	"github.com/deepfabric/elasticell-operator/pkg/launch"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
@@ -137,7 +137,7 @@ type proxyConfig struct {
 	SupportCMDs         []string `json:"supportCMDs"`
 }
 
-func proxyPlan(c *v1alpha1.CellCluster) (launch.Plan, error) {
+func proxyPlan(c *v1alpha1.CellCluster) (startplan.Plan, error) {
 	config := c.Spec.Proxy.Config
 	commands := config.SupportCMDs
 	switch {
@@ -162,14 +162,14 @@ func proxyPlan(c *v1alpha1.CellCluster) (launch.Plan, error) {
 		SupportCMDs:         commands,
 	}, "", "  ")
 	if err != nil {
-		return launch.Plan{}, fmt.Errorf("encode the proxy's configuration: %w", err)
+		return startplan.Plan{}, fmt.Errorf("encode the proxy's configuration: %w", err)
 	}
 	args := []string{"-cfg=" + proxyConfigPath, "-log-level=" + string(config.LogLevel)}
-	return launch.Plan{
+	return startplan.Plan{
 		Component: naming.Proxy,
 		Program:   "/usr/local/bin/proxy",
 		Args:      append(args, c.Spec.Proxy.ExtraArgs...),
-		Files:     []launch.File{{Path: proxyConfigPath, Mode: 0o644, Content: string(text)}},
+		Files:     []startplan.File{{Path: proxyConfigPath, Mode: 0o644, Content: string(text)}},
 	}, nil
 }
 

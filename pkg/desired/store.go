@@ -11,8 +11,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	"github.com/deepfabric/elasticell-operator/pkg/launch"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
@@ -65,7 +65,7 @@ func StoreHeartbeatInterval(p *corev1.Pod) time.Duration {
 	return d
 }
 
-func storePlan(c *v1alpha1.CellCluster) launch.Plan {
+func storePlan(c *v1alpha1.CellCluster) startplan.Plan {
 	config := c.Spec.Store.Config
 	args := []string{
 		"-pd=" + naming.PDLeaderAddress,
@@ -89,7 +89,7 @@ func storePlan(c *v1alpha1.CellCluster) launch.Plan {
 		args = append(args, fmt.Sprintf("-metric-address=127.0.0.1:%d", naming.MetricsPort), "-interval-metric-sync=10",
 			"-metric-job="+naming.AppName, "-metric-instance=${POD_NAME}")
 	}
-	return launch.Plan{
+	return startplan.Plan{
 		Component: naming.Store,
 		Program:   "/usr/local/bin/cell",
 		Args:      append(args, c.Spec.Store.ExtraArgs...),

@@ -13,10 +13,10 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
+	"github.com/deepfabric/elasticell-operator/pkg/controller/prober"
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
-	"github.com/deepfabric/elasticell-operator/pkg/pdstate"
-	"github.com/deepfabric/elasticell-operator/pkg/serving"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
 )
 
 // Settings are the operator's own settings that decisions depend on.
@@ -76,7 +76,7 @@ type Cluster struct {
 	// PDState is PD's latest answer. It is nil before the first one. SetPDState changes it.
 	PDState *pdstate.Snapshot
 	// Serving says whether the proxies answer requests. It is nil if that is unknown.
-	Serving *serving.State
+	Serving *prober.State
 
 	stores []*Member // see Stores
 }

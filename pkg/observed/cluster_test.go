@@ -19,7 +19,7 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/pdstate"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
 )
 
 func TestBuild(t *testing.T) {
@@ -149,7 +149,7 @@ func TestStoresUnknown(t *testing.T) {
 		"answers":              {PDState(c, Stores(3)), "", ""},
 		"answers no more":      {PDState(c, Stores(3), Unreachable), "connection refused", "connection refused"},
 		"answered long ago":    {PDState(c, Stores(3), Stale), "", "PD's last answer is too old"},
-		"has elected just now": {PDState(c, Stores(3), YoungLeader), "", "has just become the leader"},
+		"has elected just now": {PDState(c, Stores(3), NewlyElectedLeader), "", "has just become the leader"},
 		"elected, all heard":   {PDState(c, Stores(3), func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) { s.LeaderSince = Now() }), "", ""},
 		"one is silent":        {PDState(c, Stores(3), SetStore(2, NotReporting)), "", ""},
 		"not loaded":           {PDState(c), "has not loaded the cluster", "has not loaded the cluster"},

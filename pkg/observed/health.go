@@ -13,7 +13,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/pdstate"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
 )
 
 // Unhealthy returns what keeps the cluster from full health, or "" at full health. Voluntary operations start

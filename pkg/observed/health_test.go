@@ -16,7 +16,7 @@ import (
 	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/pdstate"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
 )
 
 // changePDState changes PD's answer.
@@ -70,7 +70,7 @@ func TestUnhealthy(t *testing.T) {
 
 		"PD does not answer":  {nil, Unreachable, "PD does not answer: connection refused"},
 		"PD's answer is old":  {nil, Stale, "PD's last answer is too old"},
-		"PD's leader is new":  {nil, YoungLeader, "PD demo-pd-0 has just become the leader, and not all stores have reported to it yet"},
+		"PD's leader is new":  {nil, NewlyElectedLeader, "PD demo-pd-0 has just become the leader, and not all stores have reported to it yet"},
 		"no StatefulSet: PD":  {withoutSet(naming.PD), nil, "the pd StatefulSet does not exist"},
 		"no StatefulSet":      {withoutSet(naming.Store), nil, "the store StatefulSet does not exist"},
 		"a PD is missing":     {without(naming.PD, 1), nil, "2 of 3 pd pods exist"},

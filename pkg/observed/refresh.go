@@ -7,7 +7,7 @@ import (
 	"context"
 
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/pdstate"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
 )
 
 // Refresh returns a copy of the cluster with a fresh answer from PD. Every destructive step needs one: a

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdtest"
+	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
 )
 
 var ctx = context.Background()
@@ -37,23 +37,23 @@ func (c *fakeClock) advance(d time.Duration) {
 }
 
 type setup struct {
-	*pdtest.PD
+	*pdsim.PD
 	pdapi.Client
-	farm    *pdtest.Farm
+	farm    *pdsim.Farm
 	clock   *fakeClock
 	options pdapi.Options
 }
 
 // startPD serves a PD with three members and returns it with a client.
-func startPD(t *testing.T, config pdtest.Config) *setup {
+func startPD(t *testing.T, config pdsim.Config) *setup {
 	t.Helper()
 	s := &setup{clock: &fakeClock{now: time.Date(2026, 11, 21, 8, 0, 0, 0, time.UTC)}}
 	config.Now = s.clock.Now
 	if config.Members == nil {
 		config.Members = []string{"pd-0", "pd-1", "pd-2"}
 	}
-	s.PD = pdtest.New(config)
-	s.farm = pdtest.NewFarm(s.PD)
+	s.PD = pdsim.New(config)
+	s.farm = pdsim.NewFarm(s.PD)
 	s.options = pdapi.Options{Transport: s.farm, Timeout: 2 * time.Second}
 	s.Client = pdapi.New(s.Endpoints(), s.options)
 	return s
@@ -76,8 +76,8 @@ func (s *setup) addStores(t *testing.T, names ...string) []uint64 {
 	return ids
 }
 
-func storeNamed(name string) pdtest.Store {
-	return pdtest.Store{Address: name + ":10800", ClientAddress: name + ":6370", Zone: "z1", Rack: name}
+func storeNamed(name string) pdsim.Store {
+	return pdsim.Store{Address: name + ":10800", ClientAddress: name + ":6370", Zone: "z1", Rack: name}
 }
 
 func (s *setup) store(t *testing.T, id uint64) pdapi.Store {
@@ -102,7 +102,7 @@ func findLeader(t *testing.T, c pdapi.Client) string {
 }
 
 func TestBootstrap(t *testing.T) {
-	s := startPD(t, pdtest.Config{Cells: 8})
+	s := startPD(t, pdsim.Config{Cells: 8})
 	system, err := s.System(ctx)
 	require.NoError(t, err)
 	assert.Equal(t, pdapi.System{}, system)
@@ -132,7 +132,7 @@ func TestBootstrap(t *testing.T) {
 }
 
 func TestBootstrapRace(t *testing.T) {
-	s := startPD(t, pdtest.Config{})
+	s := startPD(t, pdsim.Config{})
 	_, err := s.AddStoresAtOnce(storeNamed("store-0"), storeNamed("store-1"))
 	require.NoError(t, err)
 	cells := s.cells(t)
@@ -141,7 +141,7 @@ func TestBootstrapRace(t *testing.T) {
 }
 
 func TestDownAndTombstone(t *testing.T) {
-	s := startPD(t, pdtest.Config{Cells: 2, PendingSteps: 2})
+	s := startPD(t, pdsim.Config{Cells: 2, PendingSteps: 2})
 	ids := s.addStores(t, "store-0", "store-1", "store-2")
 	s.TickUntilStable()
 	victim := ids[2]
@@ -152,7 +152,7 @@ func TestDownAndTombstone(t *testing.T) {
 	cells, err := s.StoreCells(ctx, victim)
 	require.NoError(t, err)
 	assert.Len(t, cells, 2, "without a spare store nothing moves, and nothing says why")
-	require.NoError(t, s.StartStore(victim, pdtest.Store{}))
+	require.NoError(t, s.StartStore(victim, pdsim.Store{}))
 	assert.Equal(t, pdapi.Down, s.store(t, victim).State, "there is no way back")
 
 	s.addStores(t, "store-3")
@@ -178,11 +178,11 @@ func TestDownAndTombstone(t *testing.T) {
 	assert.ErrorIs(t, s.DownStore(ctx, victim), pdapi.ErrTombstone)
 	assert.ErrorIs(t, s.DownStore(ctx, 4711), pdapi.ErrNotFound)
 	assert.Equal(t, pdapi.Tombstone, s.store(t, victim).State, "a tombstone stays on the list")
-	assert.ErrorIs(t, s.StartStore(victim, pdtest.Store{}), pdtest.ErrTombstone)
+	assert.ErrorIs(t, s.StartStore(victim, pdsim.Store{}), pdsim.ErrTombstone)
 }
 
 func TestHeartbeatRevertsDown(t *testing.T) {
-	s := startPD(t, pdtest.Config{})
+	s := startPD(t, pdsim.Config{})
 	id := s.addStores(t, "store-0")[0]
 	s.RaceNextDown(id)
 	require.NoError(t, s.DownStore(ctx, id))
@@ -195,22 +195,22 @@ func TestHeartbeatRevertsDown(t *testing.T) {
 }
 
 func TestAddressesAreForLife(t *testing.T) {
-	s := startPD(t, pdtest.Config{})
+	s := startPD(t, pdsim.Config{})
 	id := s.addStores(t, "store-0")[0]
 	burnt, err := s.AddStore(storeNamed("store-0"))
-	require.ErrorIs(t, err, pdtest.ErrDuplicatedAddress)
-	require.NoError(t, s.StartStore(id, pdtest.Store{Address: "new:1", ClientAddress: "new:2", Zone: "z2"}))
+	require.ErrorIs(t, err, pdsim.ErrDuplicatedAddress)
+	require.NoError(t, s.StartStore(id, pdsim.Store{Address: "new:1", ClientAddress: "new:2", Zone: "z2"}))
 	store := s.store(t, id)
 	assert.Equal(t, "new:1", store.Address)
 	assert.Equal(t, "store-0:6370", store.ClientAddress, "proxies go on dialling the old one")
 	require.NoError(t, s.TombstoneStore(ctx, id))
-	again, err := s.AddStore(pdtest.Store{Address: "new:1"})
+	again, err := s.AddStore(pdsim.Store{Address: "new:1"})
 	require.NoError(t, err)
 	assert.Greater(t, again, burnt)
 }
 
 func TestTransferLeader(t *testing.T) {
-	s := startPD(t, pdtest.Config{Cells: 2})
+	s := startPD(t, pdsim.Config{Cells: 2})
 	ids := s.addStores(t, "store-0", "store-1", "store-2")
 	s.TickUntilStable()
 	cells := s.cells(t)
@@ -243,7 +243,7 @@ func TestTransferLeader(t *testing.T) {
 }
 
 func TestDeadStore(t *testing.T) {
-	s := startPD(t, pdtest.Config{})
+	s := startPD(t, pdsim.Config{})
 	ids := s.addStores(t, "store-0", "store-1", "store-2")
 	s.TickUntilStable()
 	s.StopStore(ids[0])
@@ -269,7 +269,7 @@ func TestDeadStore(t *testing.T) {
 
 // A newly elected leader has no heartbeat from a dead store.
 func TestNewLeaderDropsDeadStore(t *testing.T) {
-	s := startPD(t, pdtest.Config{})
+	s := startPD(t, pdsim.Config{})
 	ids := s.addStores(t, "store-0", "store-1", "store-2")
 	s.TickUntilStable()
 	s.StopStore(ids[0])
@@ -282,7 +282,7 @@ func TestNewLeaderDropsDeadStore(t *testing.T) {
 }
 
 func TestObserveRequests(t *testing.T) {
-	s := startPD(t, pdtest.Config{Members: []string{"pd-0"}})
+	s := startPD(t, pdsim.Config{Members: []string{"pd-0"}})
 	var mu sync.Mutex
 	var seen []string
 	s.options.UserAgent = "cell-operator/test"
@@ -302,7 +302,7 @@ func TestObserveRequests(t *testing.T) {
 
 func TestCallHistoryIsBounded(t *testing.T) {
 	hooked := 0
-	s := startPD(t, pdtest.Config{KeepCalls: 2, OnCall: func(pdtest.Call) { hooked++ }})
+	s := startPD(t, pdsim.Config{KeepCalls: 2, OnCall: func(pdsim.Call) { hooked++ }})
 	for range 7 {
 		_, err := s.System(ctx)
 		require.NoError(t, err)
@@ -310,7 +310,7 @@ func TestCallHistoryIsBounded(t *testing.T) {
 	assert.Len(t, s.Calls(), 2)
 	assert.Equal(t, 7, s.CallCount())
 	assert.Equal(t, 7, hooked)
-	assert.Equal(t, pdtest.Call{At: s.clock.Now(), Member: "pd-0", Method: "GET", Path: "/pd/api/v1/system"}, s.Calls()[0])
+	assert.Equal(t, pdsim.Call{At: s.clock.Now(), Member: "pd-0", Method: "GET", Path: "/pd/api/v1/system"}, s.Calls()[0])
 	s.ResetCalls()
 	assert.Zero(t, s.CallCount())
 }

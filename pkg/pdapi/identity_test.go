@@ -14,13 +14,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdtest"
+	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
 )
 
 // addForeignPD assigns the address of a member to the PD of another cluster.
-func (s *setup) addForeignPD(t *testing.T, member, name string) *pdtest.PD {
+func (s *setup) addForeignPD(t *testing.T, member, name string) *pdsim.PD {
 	t.Helper()
-	other := pdtest.New(pdtest.Config{
+	other := pdsim.New(pdsim.Config{
 		ClusterID: 0xb, Members: []string{name}, Now: s.clock.Now,
 		ClientURL: func(string) string { return "http://" + member + ":2379" },
 	})
@@ -34,7 +34,7 @@ func TestForeignPDIsIgnored(t *testing.T) {
 	whose := pdapi.Identity{Name: "pd-", ID: 0xa}
 	for _, name := range []string{"x-0", "pd-0"} {
 		t.Run(name, func(t *testing.T) {
-			s := startPD(t, pdtest.Config{ClusterID: 0xa})
+			s := startPD(t, pdsim.Config{ClusterID: 0xa})
 			id := s.addStores(t, "store-0", "store-1")[1]
 			c := s.Client.ForCluster(whose)
 			assert.Equal(t, "http://pd-0:2379", findLeader(t, c))
@@ -74,7 +74,7 @@ func TestForeignPDIsIgnored(t *testing.T) {
 
 // Until the cluster ID is known, PDs that report different IDs must all be rejected.
 func TestUnknownIDNeedsAgreement(t *testing.T) {
-	s := startPD(t, pdtest.Config{ClusterID: 0xa})
+	s := startPD(t, pdsim.Config{ClusterID: 0xa})
 	c := pdapi.New(s.Endpoints(), optionsWithClock(s)).ForCluster(pdapi.Identity{Name: "pd-"})
 	assert.Equal(t, "http://pd-0:2379", findLeader(t, c))
 	s.addForeignPD(t, "pd-2", "pd-0")

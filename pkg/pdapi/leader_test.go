@@ -13,13 +13,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdtest"
+	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
 )
 
 func TestFindLeader(t *testing.T) {
 	// With three members, a request sent in parallel to the one to the leader could be recorded after the
 	// reset.
-	s := startPD(t, pdtest.Config{Members: []string{"pd-0", "pd-1"}})
+	s := startPD(t, pdsim.Config{Members: []string{"pd-0", "pd-1"}})
 	assert.Equal(t, "http://pd-0:2379", findLeader(t, s.Client))
 	require.NoError(t, s.Elect("pd-1"))
 	assert.Equal(t, "http://pd-1:2379", findLeader(t, s.Client))
@@ -36,7 +36,7 @@ func TestFindLeader(t *testing.T) {
 }
 
 func TestLastWorkingEndpointFirst(t *testing.T) {
-	s := startPD(t, pdtest.Config{})
+	s := startPD(t, pdsim.Config{})
 	require.NoError(t, s.Elect("pd-2"))
 	s.StopMember("pd-0")
 	for range 2 {
@@ -59,7 +59,7 @@ func TestLastWorkingEndpointFirst(t *testing.T) {
 }
 
 func TestFollowersForward(t *testing.T) {
-	s := startPD(t, pdtest.Config{})
+	s := startPD(t, pdsim.Config{})
 	s.addStores(t, "store-0")
 	follower := pdapi.New([]string{"http://pd-1:2379"}, s.options)
 	stores, err := follower.Stores(ctx)
@@ -80,7 +80,7 @@ func TestFollowersForward(t *testing.T) {
 }
 
 func TestElection(t *testing.T) {
-	s := startPD(t, pdtest.Config{})
+	s := startPD(t, pdsim.Config{})
 	id := s.addStores(t, "store-0")[0]
 	assert.Equal(t, "http://pd-0:2379", findLeader(t, s.Client))
 
@@ -114,7 +114,7 @@ func TestElection(t *testing.T) {
 }
 
 func TestWedgedMemberNeverCampaigns(t *testing.T) {
-	s := startPD(t, pdtest.Config{})
+	s := startPD(t, pdsim.Config{})
 	s.Wedge("pd-0")
 	require.Error(t, s.Elect("pd-0"))
 	_, _, err := s.Client.Leader(ctx)
@@ -127,18 +127,18 @@ func TestWedgedMemberNeverCampaigns(t *testing.T) {
 
 func TestMisbehavingMembers(t *testing.T) {
 	modes := map[string]struct {
-		mode       pdtest.Mode
+		mode       pdsim.Mode
 		all        string // the error class if all members behave this way
 		oneIsMinor bool   // whether the client still finds the leader if only one member does
 	}{
-		"silent":    {pdtest.Unresponsive, "unreachable", true},
-		"garbage":   {pdtest.Garbage, "garbage", true},
-		"panicking": {pdtest.Panicking, "no_leader", true},
-		"refusing":  {pdtest.Refusing, "refused", false},
+		"silent":    {pdsim.Unresponsive, "unreachable", true},
+		"garbage":   {pdsim.Garbage, "garbage", true},
+		"panicking": {pdsim.Panicking, "no_leader", true},
+		"refusing":  {pdsim.Refusing, "refused", false},
 	}
 	for name, tt := range modes {
 		t.Run(name, func(t *testing.T) {
-			s := startPD(t, pdtest.Config{})
+			s := startPD(t, pdsim.Config{})
 			s.addStores(t, "store-0")
 			require.NoError(t, s.Elect("pd-2"))
 			s.SetMode("pd-0", tt.mode)
@@ -156,7 +156,7 @@ func TestMisbehavingMembers(t *testing.T) {
 			s.SetAllModes(tt.mode)
 			_, _, err = c.Leader(ctx)
 			assert.Equal(t, tt.all, pdapi.ErrorClass(err), "%v", err)
-			s.SetAllModes(pdtest.Healthy)
+			s.SetAllModes(pdsim.Healthy)
 			_, _, err = c.Leader(ctx)
 			require.NoError(t, err)
 		})
@@ -164,8 +164,8 @@ func TestMisbehavingMembers(t *testing.T) {
 }
 
 func TestErrorNamesUnresponsiveMembers(t *testing.T) {
-	s := startPD(t, pdtest.Config{})
-	s.SetAllModes(pdtest.Unresponsive)
+	s := startPD(t, pdsim.Config{})
+	s.SetAllModes(pdsim.Unresponsive)
 	c := s.shortTimeoutClient()
 	_, _, err := c.Leader(ctx)
 	require.ErrorIs(t, err, pdapi.ErrUnreachable)
@@ -173,7 +173,7 @@ func TestErrorNamesUnresponsiveMembers(t *testing.T) {
 }
 
 func TestChangeMembership(t *testing.T) {
-	s := startPD(t, pdtest.Config{})
+	s := startPD(t, pdsim.Config{})
 	members, err := s.Members(ctx)
 	require.NoError(t, err)
 	require.Len(t, members, 3)
@@ -211,7 +211,7 @@ func TestChangeMembership(t *testing.T) {
 }
 
 func TestRemovedLeaderKeepsLeading(t *testing.T) {
-	s := startPD(t, pdtest.Config{})
+	s := startPD(t, pdsim.Config{})
 	members, err := s.Members(ctx)
 	require.NoError(t, err)
 	i := slices.IndexFunc(members, func(m pdapi.Member) bool { return m.Name == "pd-0" })
@@ -236,8 +236,8 @@ func TestRemovedLeaderKeepsLeading(t *testing.T) {
 }
 
 func TestMembershipWithoutPD(t *testing.T) {
-	s := startPD(t, pdtest.Config{Members: []string{"pd-0"}})
-	s.SetAllModes(pdtest.Unresponsive)
+	s := startPD(t, pdsim.Config{Members: []string{"pd-0"}})
+	s.SetAllModes(pdsim.Unresponsive)
 	c := s.shortTimeoutClient()
 	assert.ErrorIs(t, c.RemoveMember(ctx, 1), pdapi.ErrUnreachable)
 	s.StopMember("pd-0")

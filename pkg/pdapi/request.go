@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/deepfabric/elasticell-operator/pkg/rescue"
+	"github.com/deepfabric/elasticell-operator/pkg/internal/panics"
 )
 
 // noForwardingHeader forbids forwarding. A follower then answers HTTP 500. The value of the header does not
@@ -94,11 +94,11 @@ func askEndpoint[T any](ctx context.Context, c *client, r request, endpoint stri
 	begin := c.Now()
 	var value T
 	err := c.send(ctx, r, endpoint, func(a answer) error {
-		err := rescue.Do(func() (err error) {
+		err := panics.Recover(func() (err error) {
 			value, err = decode(r, endpoint, a)
 			return err
 		})
-		if panicked := (*rescue.Panic)(nil); errors.As(err, &panicked) {
+		if panicked := (*panics.Panic)(nil); errors.As(err, &panicked) {
 			return garbageError(r, endpoint, a, err)
 		}
 		return err

@@ -3,7 +3,7 @@
 
 // Package sim simulates everything around the operator: an API server in memory, the controllers of StatefulSets,
 // Deployments and autoscalers, the garbage collector, volumes, the scheduler, nodes with their kubelets, and the
-// programs in the pods, which are PDs (pdtest), stores and proxies.
+// programs in the pods, which are PDs (pdsim), stores and proxies.
 //
 // [API] is the API server. It adds to client-go's fake clientsets what they lack: UIDs, versions, generations,
 // preconditions, conflicts and server-side apply. OtherKube and OtherCells are for changes by others.

@@ -10,7 +10,7 @@ import (
 	"syscall"
 
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdtest"
+	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
 )
 
 // network is a client's way to the PDs, without connections.
@@ -67,7 +67,7 @@ func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	if n.world.handlerAt(r.URL.Host) == nil {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: syscall.ECONNREFUSED}
 	}
-	return pdtest.Serve(n.handler, r)
+	return pdsim.Serve(n.handler, r)
 }
 
 // PDClients returns a factory of clients of the PDs. If wrap is not nil, all requests pass through its handler, except those

@@ -13,9 +13,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/deepfabric/elasticell-operator/pkg/launch"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
-	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdtest"
+	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
 )
 
 // startProgram starts a pod's program as its launcher would. It returns nil while the program still waits for
@@ -79,12 +79,12 @@ func (w *World) assignAddress(p *corev1.Pod) {
 }
 
 // readMembership returns the membership that PDs are told to start with.
-func (w *World) readMembership() (launch.Membership, bool) {
+func (w *World) readMembership() (startplan.Membership, bool) {
 	start := Read[corev1.ConfigMap](w.API, w.namespace, naming.StartConfigMap(w.cluster))
 	if start == nil {
-		return launch.Membership{}, false
+		return startplan.Membership{}, false
 	}
-	j, err := launch.DecodeMembership([]byte(start.Data[launch.MembershipKey]))
+	j, err := startplan.DecodeMembership([]byte(start.Data[startplan.MembershipKey]))
 	return j, err == nil
 }
 
@@ -101,7 +101,7 @@ func (w *World) startPD(p *corev1.Pod) *process {
 	}
 	d := w.disks[claim.UID]
 	if w.PD == nil {
-		if j.State != launch.ClusterNew {
+		if j.State != startplan.ClusterNew {
 			return nil
 		}
 		w.formCluster(p, j)
@@ -114,11 +114,11 @@ func (w *World) startPD(p *corev1.Pod) *process {
 		w.PD.RequireNewVolume(p.Name) // its data is lost, or belongs to a removed member
 		w.assignAddress(p)
 		return nil
-	case d.member == 0 && j.State == launch.ClusterExisting && !w.hasRunningPD():
+	case d.member == 0 && j.State == startplan.ClusterExisting && !w.hasRunningPD():
 		return nil
-	case d.member == 0 && j.State == launch.ClusterNew && member.Name == "" && w.hasRunningPD():
+	case d.member == 0 && j.State == startplan.ClusterNew && member.Name == "" && w.hasRunningPD():
 		return nil // it was added to an existing cluster, but told to form a new one
-	case d.member == 0 && j.State == launch.ClusterNew && w.foundsSecondCluster(j):
+	case d.member == 0 && j.State == startplan.ClusterNew && w.foundsSecondCluster(j):
 		w.ReportViolation("PD %s, whose volume is empty, is told to found a cluster that exists", p.Name)
 		return nil
 	}
@@ -136,12 +136,12 @@ func (w *World) startPD(p *corev1.Pod) *process {
 
 // hasRunningPD reports whether a new PD could ask a running one.
 func (w *World) hasRunningPD() bool {
-	return slices.ContainsFunc(w.PD.MemberInfos(), func(m pdtest.MemberInfo) bool { return m.Running })
+	return slices.ContainsFunc(w.PD.MemberInfos(), func(m pdsim.MemberInfo) bool { return m.Running })
 }
 
 // foundsSecondCluster reports whether PDs are told to form a cluster although one
 // exists that none of them could find.
-func (w *World) foundsSecondCluster(j launch.Membership) bool {
+func (w *World) foundsSecondCluster(j startplan.Membership) bool {
 	for _, m := range j.Members {
 		if x := w.processes[m.Name]; x != nil && x.member != 0 {
 			return false
@@ -151,7 +151,7 @@ func (w *World) foundsSecondCluster(j launch.Membership) bool {
 }
 
 // memberOfPod returns the PD member of a pod, or nil.
-func (w *World) memberOfPod(name string) *pdtest.MemberInfo {
+func (w *World) memberOfPod(name string) *pdsim.MemberInfo {
 	for _, m := range w.PD.MemberInfos() {
 		if naming.PodAtAddress(w.cluster, naming.PD, m.PeerURL) == name {
 			return &m
@@ -164,14 +164,14 @@ func (w *World) memberOfPod(name string) *pdtest.MemberInfo {
 const fillSeconds = 8
 
 // pdConfig returns the configuration of a PD without members.
-func (w *World) pdConfig() pdtest.Config {
+func (w *World) pdConfig() pdsim.Config {
 	url := func(port int) func(string) string {
 		return func(name string) string {
 			ordinal, _ := naming.Ordinal(name)
 			return naming.PDMemberURL(ordinal, port)
 		}
 	}
-	c := pdtest.Config{
+	c := pdsim.Config{
 		// Members that are added later have URLs of the same form.
 		ClientURL: url(naming.PDClientPort), PeerURL: url(naming.PDPeerPort),
 		Cells: w.Cells, ReplicaSize: w.replicaSize,
@@ -184,8 +184,8 @@ func (w *World) pdConfig() pdtest.Config {
 }
 
 // formCluster creates PD's cluster from the members that the operator planned.
-func (w *World) formCluster(p *corev1.Pod, j launch.Membership) {
-	urls := map[string]launch.PDMember{}
+func (w *World) formCluster(p *corev1.Pod, j startplan.Membership) {
+	urls := map[string]startplan.PDMember{}
 	var names []string
 	for _, m := range j.Members {
 		names = append(names, m.Name)
@@ -193,7 +193,7 @@ func (w *World) formCluster(p *corev1.Pod, j launch.Membership) {
 	}
 	config := w.pdConfig()
 	config.Members = names
-	w.PD = pdtest.New(config)
+	w.PD = pdsim.New(config)
 	for _, name := range names {
 		if m := w.memberOfPod(name); m == nil || m.PeerURL != urls[name].PeerURL {
 			w.ReportViolation("the plan's URL of PD %s is %s", name, urls[name].PeerURL)
@@ -211,10 +211,10 @@ func (w *World) applyLimits(p *corev1.Pod) {
 // numericFlag returns a number from a program's command line, or 0 if the flag is not set.
 func (w *World) numericFlag(p *corev1.Pod, name string) int64 {
 	for _, e := range p.Spec.Containers[0].Env {
-		if e.Name != launch.PlanVariable {
+		if e.Name != startplan.PlanVariable {
 			continue
 		}
-		plan, err := launch.Decode([]byte(strings.NewReplacer("$$$$", "$$", "$$(", "$(").Replace(e.Value)))
+		plan, err := startplan.Decode([]byte(strings.NewReplacer("$$$$", "$$", "$$(", "$(").Replace(e.Value)))
 		if err != nil {
 			w.ReportViolation("the plan of pod %s cannot be read: %v", p.Name, err)
 			return 0
@@ -283,7 +283,7 @@ func (w *World) electLeader() {
 // hasLeader reports whether PD has a running leader and a quorum.
 func (w *World) hasLeader() bool {
 	leader := w.PD.Leader()
-	return leader != "" && w.HasQuorum() && slices.ContainsFunc(w.PD.MemberInfos(), func(m pdtest.MemberInfo) bool { return m.Name == leader && m.Running })
+	return leader != "" && w.HasQuorum() && slices.ContainsFunc(w.PD.MemberInfos(), func(m pdsim.MemberInfo) bool { return m.Name == leader && m.Running })
 }
 
 // startStore starts a store once its location is known and PD has a leader.
@@ -298,7 +298,7 @@ func (w *World) startStore(p *corev1.Pod) (*process, error) {
 		return nil, errCorrupted
 	}
 	ordinal, _ := naming.Ordinal(p.Name)
-	as := pdtest.Store{
+	as := pdsim.Store{
 		Address:       naming.MemberAddress(naming.Store, ordinal, naming.StoreRaftPort),
 		ClientAddress: naming.MemberAddress(naming.Store, ordinal, naming.StoreClientPort),
 		Zone:          zone, Rack: rack,
@@ -308,7 +308,7 @@ func (w *World) startStore(p *corev1.Pod) (*process, error) {
 	var err error
 	if d.store == 0 {
 		d.store, err = w.PD.AddStore(as)
-	} else if err = w.PD.StartStore(d.store, as); errors.Is(err, pdtest.ErrNoStore) {
+	} else if err = w.PD.StartStore(d.store, as); errors.Is(err, pdsim.ErrNoStore) {
 		err = w.PD.AddStoreWithID(d.store, as)
 	}
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
-	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdtest"
+	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
 )
 
 // annotationDefaultClass marks the storage class of claims that name none.
@@ -155,7 +155,7 @@ func (w *World) restorePrograms(v *observed.Cluster) {
 			w.failing[p.Name] = w.failureKey(readPod(w, p.Name))
 		}
 	}
-	w.PD = pdtest.Restore(w.pdConfig(), pdtest.State{
+	w.PD = pdsim.Restore(w.pdConfig(), pdsim.State{
 		System: v.PDState.System, Members: v.PDState.Members, Leader: v.PDLeaderPod(), Stores: v.PDState.Stores, Cells: v.PDState.Cells,
 		Running: func(id uint64) bool { return running[id] },
 	})

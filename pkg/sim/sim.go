@@ -17,7 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdtest"
+	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
 )
 
 const (
@@ -35,7 +35,7 @@ const (
 type World struct {
 	API *API
 	// PD is nil until the first PDs have formed a cluster.
-	PD *pdtest.PD
+	PD *pdsim.PD
 	// Cells is how many cells the first store creates.
 	Cells int
 	// ReportViolation is called when something happens that must never happen inside Elasticell.

@@ -14,38 +14,38 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 )
 
-const strangerSet = `
+const foreignSet = `
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: demo-pd, labels: {app: stranger}}
+metadata: {name: demo-pd, labels: {app: foreign}}
 spec:
   replicas: 0
-  serviceName: stranger
-  selector: {matchLabels: {app: stranger}}
+  serviceName: foreign
+  selector: {matchLabels: {app: foreign}}
   template:
-    metadata: {labels: {app: stranger}}
-    spec: {containers: [{name: main, image: stranger}]}
+    metadata: {labels: {app: foreign}}
+    spec: {containers: [{name: main, image: foreign}]}
 `
 
-const strangerService = `
+const foreignService = `
 apiVersion: v1
 kind: Service
-metadata: {name: demo-proxy, labels: {app: stranger}}
-spec: {selector: {app: stranger}, ports: [{name: web, port: 80, protocol: TCP}]}
+metadata: {name: demo-proxy, labels: {app: foreign}}
+spec: {selector: {app: foreign}, ports: [{name: web, port: 80, protocol: TCP}]}
 `
 
-const strangerMap = `
+const foreignMap = `
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: demo-start}
 data: {mine: "yes"}
 `
 
-const strangerBudget = `
+const foreignBudget = `
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: {name: demo-store}
-spec: {minAvailable: 1, selector: {matchLabels: {app: stranger}}}
+spec: {minAvailable: 1, selector: {matchLabels: {app: foreign}}}
 `
 
 // If a foreign object has a name that the cluster needs, the operator leaves it alone and the status names
@@ -56,15 +56,15 @@ func TestNameConflict(t *testing.T) {
 		name, kind, manifest, object string
 		edit                         edit
 	}{
-		{"StatefulSet", "StatefulSet", strangerSet, "demo-pd", combine()},
-		{"Service", "Service", strangerService, "demo-proxy", combine()},
-		{"ConfigMap", "ConfigMap", strangerMap, "demo-start", combine()},
-		{"PodDisruptionBudget", "PodDisruptionBudget", strangerBudget, "demo-store", combine()},
+		{"StatefulSet", "StatefulSet", foreignSet, "demo-pd", combine()},
+		{"Service", "Service", foreignService, "demo-proxy", combine()},
+		{"ConfigMap", "ConfigMap", foreignMap, "demo-start", combine()},
+		{"PodDisruptionBudget", "PodDisruptionBudget", foreignBudget, "demo-store", combine()},
 		// This one has the operator's label, so it is in the operator's cache.
-		{"Service with our label", "Service", strangerService, "demo-pd",
+		{"Service with our label", "Service", foreignService, "demo-pd",
 			combine(set("metadata.name", "demo-pd"), set("metadata.labels", "{app.kubernetes.io/managed-by: cell-operator}"))},
 		// This one claims to belong to an earlier cluster of the same name.
-		{"ConfigMap of an earlier cluster", "ConfigMap", strangerMap, "demo-start",
+		{"ConfigMap of an earlier cluster", "ConfigMap", foreignMap, "demo-start",
 			combine(set("metadata.labels", "{app.kubernetes.io/managed-by: cell-operator, app.kubernetes.io/instance: demo}"))},
 	}
 	for _, test := range tests {
@@ -72,9 +72,9 @@ func TestNameConflict(t *testing.T) {
 			t.Parallel()
 			ns := newNamespace(t)
 			startOperator(t, ns)
-			stranger := parseManifest(t, test.manifest)
-			test.edit(t, stranger)
-			stranger, err := resourceClient(test.kind, ns).Create(t.Context(), stranger, metav1.CreateOptions{})
+			foreign := parseManifest(t, test.manifest)
+			test.edit(t, foreign)
+			foreign, err := resourceClient(test.kind, ns).Create(t.Context(), foreign, metav1.CreateOptions{})
 			require.NoError(t, err)
 			createCluster(t, ns, minimalManifest)
 			c := awaitCluster(t, ns, "demo", "says that a name is taken", func(c *v1alpha1.CellCluster) bool {
@@ -87,12 +87,12 @@ func TestNameConflict(t *testing.T) {
 
 			after, err := resourceClient(test.kind, ns).Get(t.Context(), test.object, metav1.GetOptions{})
 			require.NoError(t, err)
-			assert.Equal(t, stranger.Object["spec"], after.Object["spec"])
-			assert.Equal(t, stranger.Object["data"], after.Object["data"])
-			assert.Equal(t, stranger.GetLabels(), after.GetLabels())
-			assert.Equal(t, stranger.GetAnnotations(), after.GetAnnotations())
+			assert.Equal(t, foreign.Object["spec"], after.Object["spec"])
+			assert.Equal(t, foreign.Object["data"], after.Object["data"])
+			assert.Equal(t, foreign.GetLabels(), after.GetLabels())
+			assert.Equal(t, foreign.GetAnnotations(), after.GetAnnotations())
 			assert.Empty(t, after.GetOwnerReferences())
-			assert.Equal(t, stranger.GetGeneration(), after.GetGeneration())
+			assert.Equal(t, foreign.GetGeneration(), after.GetGeneration())
 
 			require.NoError(t, resourceClient(test.kind, ns).Delete(t.Context(), test.object, metav1.DeleteOptions{}))
 			awaitReady(t, ns, "demo")

@@ -18,7 +18,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
-	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdtest"
+	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
 	"github.com/deepfabric/elasticell-operator/tests/internal/kube"
 )
 
@@ -183,8 +183,8 @@ func TestPDStopsAnswering(t *testing.T) {
 		return out
 	}
 	before := objects()
-	pd := env.world.PD(types.NamespacedName{Namespace: ns, Name: "c0"})
-	pd.SetAllModes(pdtest.Unresponsive)
+	pd := env.nodes.PD(types.NamespacedName{Namespace: ns, Name: "c0"})
+	pd.SetAllModes(pdsim.Unresponsive)
 	began := time.Now()
 	c := awaitCluster(t, ns, "c0", "is degraded", func(c *v1alpha1.CellCluster) bool {
 		return meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha1.ConditionDegraded)
@@ -194,7 +194,7 @@ func TestPDStopsAnswering(t *testing.T) {
 	assert.Len(t, c.Status.Store.Stores, 3, "what was known stays")
 	o.awaitQuiet(t)
 	assert.Equal(t, before, objects())
-	pd.SetAllModes(pdtest.Healthy)
+	pd.SetAllModes(pdsim.Healthy)
 	began = time.Now()
 	awaitReady(t, ns, "c0")
 	t.Logf("and well again after %v", time.Since(began))

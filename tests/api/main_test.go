@@ -24,7 +24,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/client/clientset/versioned"
 	"github.com/deepfabric/elasticell-operator/tests/internal/kube"
-	"github.com/deepfabric/elasticell-operator/tests/internal/play"
+	"github.com/deepfabric/elasticell-operator/tests/internal/simnodes"
 )
 
 // env is shared by all tests of this package.
@@ -34,7 +34,7 @@ var env struct {
 	kube    kubernetes.Interface
 	cells   versioned.Interface
 	dynamic dynamic.Interface
-	world   *play.World
+	nodes   *simnodes.Nodes
 }
 
 // maxParallelTests is high, as tests mostly wait.
@@ -82,12 +82,12 @@ func setUp(run func() int) (code int, err error) {
 		return 1, err
 	}
 	playing, end := context.WithCancel(ctx)
-	if env.world, err = play.New(playing, env.config, 3, func(err error) { fmt.Fprintln(os.Stderr, err) }); err != nil {
+	if env.nodes, err = simnodes.New(playing, env.config, 3, func(err error) { fmt.Fprintln(os.Stderr, err) }); err != nil {
 		end()
 		return 1, err
 	}
 	played := make(chan error, 1)
-	go func() { played <- env.world.Run(playing) }()
+	go func() { played <- env.nodes.Run(playing) }()
 	code = run()
 	end()
 	return code, <-played

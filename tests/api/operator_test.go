@@ -26,10 +26,10 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	"github.com/deepfabric/elasticell-operator/pkg/client/clientset/versioned"
-	"github.com/deepfabric/elasticell-operator/pkg/controller"
+	"github.com/deepfabric/elasticell-operator/pkg/controller/cellcluster"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/pdstate"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
 	"github.com/deepfabric/elasticell-operator/tests/internal/kube"
 )
 
@@ -52,7 +52,7 @@ type operator struct {
 	stop            func()
 }
 
-// ObserveSync implements controller.Metrics.
+// ObserveSync implements cellcluster.Metrics.
 func (o *operator) ObserveSync(_ time.Duration, result string) {
 	o.syncs.Add(1)
 	if result == "error" {
@@ -73,9 +73,9 @@ func startOperator(t *testing.T, ns string) *operator {
 	client, err := kubernetes.NewForConfig(builtin)
 	require.NoError(t, err)
 	events, stopEvents := newEventRecorder(t, client)
-	c, err := controller.New(controller.Options{
+	c, err := cellcluster.New(cellcluster.Options{
 		Kube: client, Cells: cells, Events: events,
-		PD:               pdapi.NewFactory(pdapi.Options{Transport: env.world}),
+		PD:               pdapi.NewFactory(pdapi.Options{Transport: env.nodes}),
 		LauncherImage:    launcherImage,
 		Namespaces:       []string{ns},
 		ClusterResources: true,

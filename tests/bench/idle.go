@@ -14,7 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdtest"
+	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
 )
 
 // measureIdle measures what idle clusters cost, and how fast the operator reacts to an edit of one of them.
@@ -103,11 +103,11 @@ func measurePDPolls(ctx context.Context, r *rig, o *operator, count int) ([]figu
 	if err != nil {
 		return nil, err
 	}
-	calls := r.world.CountPDCalls()
+	calls := r.nodes.CountPDCalls()
 	if err := sleep(ctx, window); err != nil {
 		return nil, err
 	}
-	each := float64(r.world.CountPDCalls()-calls) / float64(count) / window.Minutes()
+	each := float64(r.nodes.CountPDCalls()-calls) / float64(count) / window.Minutes()
 	after, err := o.metrics()
 	if err != nil {
 		return nil, err
@@ -131,7 +131,7 @@ func measureNoOpSyncs(ctx context.Context, r *rig, o *operator, count int) ([]fi
 	}
 	profiled := make(chan error, 1)
 	go func() { profiled <- o.saveProfile("no-op-cpu", "profile?seconds=5") }()
-	calls, began := r.world.CountPDCalls(), time.Now()
+	calls, began := r.nodes.CountPDCalls(), time.Now()
 	before, after, err := r.syncAllAtOnce(ctx, o)
 	if err := errors.Join(err, <-profiled); err != nil {
 		return nil, err
@@ -140,7 +140,7 @@ func measureNoOpSyncs(ctx context.Context, r *rig, o *operator, count int) ([]fi
 	syncs := after.sum(metricSyncs) - before.sum(metricSyncs)
 	requests := after.sum(metricRequests) - before.sum(metricRequests)
 	cpu := 1000 * (after.sum(metricCPU) - before.sum(metricCPU)) / syncs
-	each := float64(r.world.CountPDCalls()-calls) / float64(count) / took.Minutes()
+	each := float64(r.nodes.CountPDCalls()-calls) / float64(count) / took.Minutes()
 	return []figure{
 		{"API requests of a no-op sync", "0", fmt.Sprintf("%.3f", requests/syncs), verdict(requests/syncs, 0)},
 		{"… duration, 99th percentile", "≤ 5 ms", fmt.Sprintf("%.1f ms", alone), verdict(alone, 5)},
@@ -197,7 +197,7 @@ func (r *rig) syncAllAtOnce(ctx context.Context, o *operator) (before, after met
 // measureEditLatency adds a store to some clusters one by one, while the PD of another cluster
 // accepts requests but never answers.
 func measureEditLatency(ctx context.Context, r *rig, count int) ([]figure, error) {
-	r.world.PD(types.NamespacedName{Namespace: namespace, Name: "idle-0"}).SetAllModes(pdtest.Unresponsive)
+	r.nodes.PD(types.NamespacedName{Namespace: namespace, Name: "idle-0"}).SetAllModes(pdsim.Unresponsive)
 	// Wait until the operator polls the dead PD. All further polls hang.
 	if err := sleep(ctx, 45*time.Second); err != nil {
 		return nil, err

@@ -18,13 +18,13 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
-	"github.com/deepfabric/elasticell-operator/pkg/launch"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
 	"github.com/deepfabric/elasticell-operator/tests/internal/kube"
-	"github.com/deepfabric/elasticell-operator/tests/internal/play"
+	"github.com/deepfabric/elasticell-operator/tests/internal/simnodes"
 )
 
 // members are the stand-in's programs of one cluster: a PD, three stores and a proxy. Like pods, each
@@ -91,7 +91,7 @@ func (m *members) start(ctx context.Context) error {
 		return err
 	}
 	for i, template := range []corev1.PodTemplateSpec{pd.Spec.Template, store.Spec.Template, store.Spec.Template, store.Spec.Template, proxy.Spec.Template} {
-		plan, err := play.PlanOf(&corev1.Pod{Spec: template.Spec})
+		plan, err := simnodes.PlanOf(&corev1.Pod{Spec: template.Spec})
 		if err != nil {
 			return err
 		}
@@ -134,13 +134,13 @@ func (m *members) redisAddress() string {
 }
 
 // startMember starts a member's program in its own network namespace.
-func (m *members) startMember(ctx context.Context, name, address string, plan launch.Plan) error {
+func (m *members) startMember(ctx context.Context, name, address string, plan startplan.Plan) error {
 	home := filepath.Join(m.dir, name)
 	if err := os.MkdirAll(home, 0o755); err != nil {
 		return err
 	}
 	plan.Pods = []string{m.address(0), m.address(1), m.address(2), m.address(3)}
-	text, err := launch.Encode(plan)
+	text, err := startplan.Encode(plan)
 	if err != nil {
 		return err
 	}
@@ -148,7 +148,7 @@ func (m *members) startMember(ctx context.Context, name, address string, plan la
 	if !m.linked {
 		moves = append(moves, naming.PDLeaderAddress, m.address(0)+":"+strconv.Itoa(naming.PDRPCPort))
 	}
-	if plan, err = launch.Decode([]byte(strings.NewReplacer(moves...).Replace(text))); err != nil {
+	if plan, err = startplan.Decode([]byte(strings.NewReplacer(moves...).Replace(text))); err != nil {
 		return err
 	}
 	command := m.directCommand
@@ -185,12 +185,12 @@ ip link set eth0 up && exec "$@"`
 }
 
 // launcherCommand returns the launcher's command line and environment, as in a pod.
-func (m *members) launcherCommand(name, address, home string, plan launch.Plan) (program, env []string, err error) {
-	text, err := launch.Encode(plan)
+func (m *members) launcherCommand(name, address, home string, plan startplan.Plan) (program, env []string, err error) {
+	text, err := startplan.Encode(plan)
 	if err != nil {
 		return nil, nil, err
 	}
-	join, err := launch.EncodeMembership(launch.Membership{State: launch.ClusterNew, Members: []launch.PDMember{{
+	join, err := startplan.EncodeMembership(startplan.Membership{State: startplan.ClusterNew, Members: []startplan.PDMember{{
 		Name: name, PeerURL: naming.PDMemberURL(0, naming.PDPeerPort), ClientURL: naming.PDMemberURL(0, naming.PDClientPort),
 	}}})
 	if err != nil {
@@ -202,14 +202,14 @@ func (m *members) launcherCommand(name, address, home string, plan launch.Plan) 
 		return nil, nil, err
 	}
 	return []string{filepath.Join(m.dir, "cell-launcher"), string(plan.Component), "--join", joinPath, "--annotations", annotations},
-		[]string{"POD_NAME=" + name, "POD_NAMESPACE=bench", "POD_IP=" + address, "NODE_NAME=" + name, launch.PlanVariable + "=" + text}, nil
+		[]string{"POD_NAME=" + name, "POD_NAMESPACE=bench", "POD_IP=" + address, "NODE_NAME=" + name, startplan.PlanVariable + "=" + text}, nil
 }
 
 // directCommand returns the command line of the program itself, with real addresses.
-func (m *members) directCommand(name, address, home string, plan launch.Plan) (program, env []string, err error) {
-	start, err := plan.Fill(launch.Values{
-		launch.PodName: name, launch.PodIP: address, launch.MemberIP: address, launch.Zone: "zone", launch.Rack: name,
-		launch.InitialCluster: fmt.Sprintf("%s=http://%s:%d", name, address, naming.PDPeerPort), launch.InitialClusterState: string(launch.ClusterNew),
+func (m *members) directCommand(name, address, home string, plan startplan.Plan) (program, env []string, err error) {
+	start, err := plan.Fill(startplan.Values{
+		startplan.PodName: name, startplan.PodIP: address, startplan.MemberIP: address, startplan.Zone: "zone", startplan.Rack: name,
+		startplan.InitialCluster: fmt.Sprintf("%s=http://%s:%d", name, address, naming.PDPeerPort), startplan.InitialClusterState: string(startplan.ClusterNew),
 	})
 	if err != nil {
 		return nil, nil, err

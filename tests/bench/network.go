@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
-	"github.com/deepfabric/elasticell-operator/tests/internal/play"
+	"github.com/deepfabric/elasticell-operator/tests/internal/simnodes"
 )
 
 // networkMarker is the environment variable that is set in the new network namespace.
@@ -50,7 +50,7 @@ func enterNetwork(ctx context.Context, args []string) error {
 func setUpNetwork(ctx context.Context) error {
 	for _, args := range [][]string{
 		{"link", "set", "lo", "up"},
-		{"route", "add", "local", play.PodCIDR, "dev", "lo"},
+		{"route", "add", "local", simnodes.PodCIDR, "dev", "lo"},
 	} {
 		if err := runIP(ctx, args...); err != nil {
 			return err
@@ -67,12 +67,12 @@ func runIP(ctx context.Context, args ...string) error {
 }
 
 // servePDs serves the simulated PDs at the addresses of their pods.
-func servePDs(world *play.World) (*http.Server, error) {
+func servePDs(nodes *simnodes.Nodes) (*http.Server, error) {
 	listener, err := net.Listen("tcp", ":"+strconv.Itoa(naming.PDClientPort))
 	if err != nil {
 		return nil, fmt.Errorf("listen for the PDs: %w", err)
 	}
-	server := &http.Server{Handler: world, ReadHeaderTimeout: time.Minute}
+	server := &http.Server{Handler: nodes, ReadHeaderTimeout: time.Minute}
 	go func() { _ = server.Serve(listener) }() // ends with Close
 	return server, nil
 }

@@ -18,7 +18,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/client/clientset/versioned"
 	"github.com/deepfabric/elasticell-operator/tests/internal/kube"
-	"github.com/deepfabric/elasticell-operator/tests/internal/play"
+	"github.com/deepfabric/elasticell-operator/tests/internal/simnodes"
 )
 
 // rig is a fresh control plane with the simulated surroundings of the operator.
@@ -28,7 +28,7 @@ type rig struct {
 	config   *rest.Config
 	kube     kubernetes.Interface
 	cells    versioned.Interface
-	world    *play.World
+	nodes    *simnodes.Nodes
 	clusters *clusters
 	dir      string
 
@@ -70,16 +70,16 @@ func newRig(ctx context.Context, s settings) (_ *rig, err error) {
 	if err := kube.InstallDefinition(ctx, r.config); err != nil {
 		return nil, err
 	}
-	if r.world, err = play.New(playing, r.config, nodeCount, func(err error) { progress("%v", err) }); err != nil {
+	if r.nodes, err = simnodes.New(playing, r.config, nodeCount, func(err error) { progress("%v", err) }); err != nil {
 		return nil, err
 	}
-	if r.pds, err = servePDs(r.world); err != nil {
+	if r.pds, err = servePDs(r.nodes); err != nil {
 		return nil, err
 	}
 	if r.redis, err = serveProxies(); err != nil {
 		return nil, err
 	}
-	r.playing.Go(func() { r.errs = append(r.errs, r.world.Run(playing)) })
+	r.playing.Go(func() { r.errs = append(r.errs, r.nodes.Run(playing)) })
 	if r.clusters, err = watchClusters(playing, r.cells, r.kube); err != nil {
 		return nil, err
 	}

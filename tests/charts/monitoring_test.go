@@ -18,8 +18,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/deepfabric/elasticell-operator/pkg/gateway"
-	"github.com/deepfabric/elasticell-operator/pkg/launch/pushed"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/gateway"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/launcher/pushed"
 	"github.com/deepfabric/elasticell-operator/pkg/metrics"
 )
 

@@ -20,7 +20,7 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/metrics"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/pdstate"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
 )
 
 // period is the time that a scenario covers. The store is lost at lost.

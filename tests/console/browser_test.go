@@ -24,7 +24,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/deepfabric/elasticell-operator/pkg/client/clientset/versioned"
-	"github.com/deepfabric/elasticell-operator/pkg/console"
+	"github.com/deepfabric/elasticell-operator/pkg/tools/console"
 )
 
 // browser is a page in Chromium that shows the console.

@@ -16,8 +16,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	"github.com/deepfabric/elasticell-operator/pkg/console"
 	"github.com/deepfabric/elasticell-operator/pkg/sim"
+	"github.com/deepfabric/elasticell-operator/pkg/tools/console"
 )
 
 // sixStores is a cluster with two nodes in each of three zones.

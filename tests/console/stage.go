@@ -18,11 +18,11 @@ import (
 	clocktesting "k8s.io/utils/clock/testing"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	"github.com/deepfabric/elasticell-operator/pkg/capture"
-	"github.com/deepfabric/elasticell-operator/pkg/controller"
+	"github.com/deepfabric/elasticell-operator/pkg/controller/cellcluster"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
 	"github.com/deepfabric/elasticell-operator/pkg/sim"
+	"github.com/deepfabric/elasticell-operator/pkg/tools/capture"
 )
 
 const (
@@ -36,7 +36,7 @@ type stage struct {
 	t        *testing.T
 	clock    *clocktesting.FakeClock
 	world    *sim.World
-	operator *controller.Stepper
+	operator *cellcluster.Stepper
 	shown    int
 	events   int
 }
@@ -101,7 +101,7 @@ func restore(t *testing.T, c *capture.Capture) *stage {
 	o := c.Options()
 	o.Kube, o.Cells = s.world.API.Connect(sim.Link{})
 	o.Events, o.PD, o.Clock = recorder{s}, s.world.PDClients(nil), s.clock
-	s.operator, err = controller.NewStepper(o)
+	s.operator, err = cellcluster.NewStepper(o)
 	require.NoError(t, err)
 	deployment := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "cell-admin", Name: "cell-controller-manager", Labels: capture.OperatorLabels}}
 	deployment.Spec.Template.Spec.Containers = []corev1.Container{{Args: []string{"--launcher-image=" + operatorImage}}}

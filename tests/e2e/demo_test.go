@@ -58,7 +58,7 @@ func TestDefaultInstallation(t *testing.T) {
 }
 
 // checkStoreLocations compares the location labels of each store in PD with the labels of its node.
-func checkStoreLocations(t *testing.T, w *harness.World, c *harness.Cluster) {
+func checkStoreLocations(t *testing.T, w *harness.Environment, c *harness.Cluster) {
 	nodeOf := map[string]string{}
 	for _, p := range c.Pods(t, naming.Store) {
 		nodeOf[p.Name] = p.Spec.NodeName

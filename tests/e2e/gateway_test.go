@@ -27,7 +27,7 @@ import (
 // default options works, without noticing that the proxy crashes.
 func TestGateway(t *testing.T) {
 	t.Parallel()
-	w := harness.WorldOrSkip(t)
+	w := harness.EnvironmentOrSkip(t)
 	w.EnsureOperator(t)
 	w.CreateTestNamespace(t, "gateway", "baseline")
 	c := w.Cluster("gateway", "cell", "closed")

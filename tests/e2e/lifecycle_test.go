@@ -19,7 +19,7 @@ import (
 // write.
 func TestUpgradeAndScaleUnderLoad(t *testing.T) {
 	t.Parallel()
-	w := harness.WorldOrSkip(t)
+	w := harness.EnvironmentOrSkip(t)
 	w.EnsureOperator(t)
 	w.CreateTestNamespace(t, "life", "baseline")
 	life := w.Cluster("life", "cell", "life")

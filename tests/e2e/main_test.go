@@ -20,9 +20,9 @@ var demoInstalled bool
 // ensureDemoCluster ensures that the operator runs, and that a cluster with the chart's defaults exists and
 // contains the keys "demo". Tests that share this cluster must not run in parallel, and must restore its
 // default state.
-func ensureDemoCluster(t *testing.T) (*harness.World, *harness.Cluster) {
+func ensureDemoCluster(t *testing.T) (*harness.Environment, *harness.Cluster) {
 	t.Helper()
-	w := harness.WorldOrSkip(t)
+	w := harness.EnvironmentOrSkip(t)
 	w.EnsureOperator(t)
 	w.EnsureNamespace(t, "cell", "baseline")
 	demo := w.Cluster("cell", "cell", "demo")

@@ -48,7 +48,7 @@ func TestOpenPortsHaveRules(t *testing.T) {
 // pods return as the same members.
 func TestNetworkPolicyIsEnforced(t *testing.T) {
 	w, demo := ensureDemoCluster(t)
-	stranger := runStranger(t, w, demo.Namespace)
+	foreign := runForeignPod(t, w, demo.Namespace)
 	reachedPorts := func() []int {
 		var addresses []string
 		for _, component := range naming.Components() {
@@ -59,7 +59,7 @@ func TestNetworkPolicyIsEnforced(t *testing.T) {
 			}
 		}
 		var ports []int
-		for _, address := range harness.ReachableFrom(t, stranger, addresses) {
+		for _, address := range harness.ReachableFrom(t, foreign, addresses) {
 			_, text, err := net.SplitHostPort(address)
 			require.NoError(t, err)
 			port, err := strconv.Atoi(text)
@@ -87,12 +87,12 @@ func TestNetworkPolicyIsEnforced(t *testing.T) {
 	assert.Equal(t, public, reachedPorts(), "new pods are closed, too")
 }
 
-// runStranger runs a pod that belongs to no cluster, until the test ends.
-func runStranger(t *testing.T, w *harness.World, namespace string) *corev1.Pod {
+// runForeignPod runs a pod that belongs to no cluster, until the test ends.
+func runForeignPod(t *testing.T, w *harness.Environment, namespace string) *corev1.Pod {
 	t.Helper()
 	pods := w.Kube.CoreV1().Pods(namespace)
 	p, err := pods.Create(t.Context(), &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: "stranger"},
+		ObjectMeta: metav1.ObjectMeta{Name: "foreign"},
 		Spec: corev1.PodSpec{
 			Containers: []corev1.Container{{
 				// Any program that keeps running will do.

@@ -110,11 +110,11 @@ func TestSuspendAndWake(t *testing.T) {
 // plugin runs kubectl cell in a folder of its own.
 type plugin struct {
 	t              *testing.T
-	w              *harness.World
+	w              *harness.Environment
 	namespace, dir string
 }
 
-func newPlugin(t *testing.T, w *harness.World, c *harness.Cluster) *plugin {
+func newPlugin(t *testing.T, w *harness.Environment, c *harness.Cluster) *plugin {
 	require.FileExists(t, filepath.Join(w.Root, "_out", "bin", "kubectl-cell"), "run `make kubectl-cell` first")
 	return &plugin{t, w, c.Namespace, t.TempDir()}
 }

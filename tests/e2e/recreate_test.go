@@ -50,9 +50,9 @@ func TestUninstallOperator(t *testing.T) {
 	assert.Equal(t, lives, demo.PodIncarnations(t, naming.Components()...), "no pod was restarted")
 }
 
-func testNamespacedOperator(t *testing.T, w *harness.World, demo *harness.Cluster) {
+func testNamespacedOperator(t *testing.T, w *harness.Environment, demo *harness.Cluster) {
 	w.CreateTestNamespace(t, "team", "baseline")
-	w.CreateTestNamespace(t, "stranger", "baseline")
+	w.CreateTestNamespace(t, "foreign", "baseline")
 	// An admin of these namespaces may install the operator.
 	for _, namespace := range []string{harness.OperatorNamespace, "cell", "team"} {
 		w.Kubectl(t, "--namespace="+namespace, "create", "rolebinding", "people", "--clusterrole=admin", "--user=team-admin")
@@ -66,8 +66,8 @@ func testNamespacedOperator(t *testing.T, w *harness.World, demo *harness.Cluste
 	assert.Empty(t, rights, "the operator has no cluster-wide permissions")
 	assert.Equal(t, "yes", w.Kubectl(t, "--namespace=team", "--as=team-admin", "auth", "can-i", "create", "cellclusters"))
 
-	stranger := w.Cluster("stranger", "cell", "stranger")
-	stranger.Install(t)
+	foreign := w.Cluster("foreign", "cell", "foreign")
+	foreign.Install(t)
 	small := w.Cluster("team", "cell", "small")
 	small.Install(t, harness.SingleMembers)
 	changeSpecAndWait(t, w, demo, "by the operator of some namespaces")
@@ -77,9 +77,9 @@ func testNamespacedOperator(t *testing.T, w *harness.World, demo *harness.Cluste
 	for id, s := range cluster.Status.Store.Stores {
 		assert.Equal(t, "default", s.Zone, "store %s: nodes cannot be read", id)
 	}
-	left, err := stranger.Get(t)
+	left, err := foreign.Get(t)
 	require.NoError(t, err)
 	assert.Empty(t, left.Status.Phase, "nobody looks after other namespaces")
-	stranger.Uninstall(t)
+	foreign.Uninstall(t)
 	small.Uninstall(t)
 }

@@ -17,7 +17,7 @@ import (
 // tests many more failures.
 func TestWipedVolumesAreRepaired(t *testing.T) {
 	t.Parallel()
-	w := harness.WorldOrSkip(t)
+	w := harness.EnvironmentOrSkip(t)
 	w.EnsureOperator(t)
 	w.CreateTestNamespace(t, "wiped", "baseline")
 	c := w.Cluster("wiped", "cell", "wiped")

@@ -18,7 +18,7 @@ import (
 // each fault, until a corrected spec removes it.
 func TestBadSpecIsReported(t *testing.T) {
 	t.Parallel()
-	w := harness.WorldOrSkip(t)
+	w := harness.EnvironmentOrSkip(t)
 	w.EnsureOperator(t)
 	w.CreateTestNamespace(t, "bad-spec", "baseline")
 	bad := w.Cluster("bad-spec", "cell", "bad")
@@ -46,7 +46,7 @@ func TestBadSpecIsReported(t *testing.T) {
 // TestMissingStorageClass creates a cluster before its storage class.
 func TestMissingStorageClass(t *testing.T) {
 	t.Parallel()
-	w := harness.WorldOrSkip(t)
+	w := harness.EnvironmentOrSkip(t)
 	w.EnsureOperator(t)
 	w.CreateTestNamespace(t, "no-class", "baseline")
 	waiting := w.Cluster("no-class", "cell", "waiting")

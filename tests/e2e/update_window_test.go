@@ -19,7 +19,7 @@ import (
 // operator runs from its image, which has no files about time zones.
 func TestUpdateWindow(t *testing.T) {
 	t.Parallel()
-	w := harness.WorldOrSkip(t)
+	w := harness.EnvironmentOrSkip(t)
 	w.EnsureOperator(t)
 	w.CreateTestNamespace(t, "window", "baseline")
 	c := w.Cluster("window", "cell", "window")

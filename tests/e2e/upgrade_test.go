@@ -62,14 +62,14 @@ func TestChartUpgrade(t *testing.T) {
 	demo.RequireKeys(t, "demo")
 }
 
-func getService(t *testing.T, w *harness.World, name string) *corev1.Service {
+func getService(t *testing.T, w *harness.Environment, name string) *corev1.Service {
 	t.Helper()
 	s, err := w.Kube.CoreV1().Services("cell").Get(t.Context(), name, metav1.GetOptions{})
 	require.NoError(t, err)
 	return s
 }
 
-func firstNodeIP(t *testing.T, w *harness.World) string {
+func firstNodeIP(t *testing.T, w *harness.Environment) string {
 	t.Helper()
 	nodes, err := w.Kube.CoreV1().Nodes().List(t.Context(), metav1.ListOptions{})
 	require.NoError(t, err)
@@ -83,7 +83,7 @@ func firstNodeIP(t *testing.T, w *harness.World) string {
 }
 
 // changeSpecAndWait makes a small change to a cluster's spec and waits until an operator has applied it.
-func changeSpecAndWait(t *testing.T, w *harness.World, c *harness.Cluster, value string) {
+func changeSpecAndWait(t *testing.T, w *harness.Environment, c *harness.Cluster, value string) {
 	t.Helper()
 	patch := fmt.Sprintf(`--patch={"spec":{"proxy":{"service":{"annotations":{"test.deepfabric.com/touched":%q}}}}}`, value)
 	w.Kubectl(t, "--namespace="+c.Namespace, "patch", "cellcluster", c.Name, "--type=merge", patch)
@@ -129,7 +129,7 @@ func TestOperatorUpgrade(t *testing.T) {
 }
 
 // workloadGenerations returns the generations of the demo cluster's StatefulSets and Deployment.
-func workloadGenerations(t *testing.T, w *harness.World) string {
+func workloadGenerations(t *testing.T, w *harness.Environment) string {
 	t.Helper()
 	return w.Kubectl(t, "--namespace=cell", "get", "statefulsets,deployments", "--output",
 		`jsonpath={range .items[*]}{.metadata.name} {.metadata.generation}{"\n"}{end}`)

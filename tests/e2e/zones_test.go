@@ -64,7 +64,7 @@ func TestZoneOutage(t *testing.T) {
 }
 
 // installScheduler installs the scheduler with the chart for the duration of a test.
-func installScheduler(t *testing.T, w *harness.World) {
+func installScheduler(t *testing.T, w *harness.Environment) {
 	t.Helper()
 	version, err := w.Kube.Discovery().ServerVersion()
 	require.NoError(t, err)
@@ -78,7 +78,7 @@ func installScheduler(t *testing.T, w *harness.World) {
 	w.Kubectl(t, "--namespace="+harness.OperatorNamespace, "rollout", "status", "deployment/cell-scheduler", "--timeout=110s")
 }
 
-func zoneByNode(t *testing.T, w *harness.World) map[string]string {
+func zoneByNode(t *testing.T, w *harness.Environment) map[string]string {
 	t.Helper()
 	nodes, err := w.Kube.CoreV1().Nodes().List(t.Context(), metav1.ListOptions{})
 	require.NoError(t, err)

@@ -21,7 +21,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/deepfabric/elasticell-operator/pkg/gateway"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/gateway"
 )
 
 func TestGoRedis(t *testing.T) {

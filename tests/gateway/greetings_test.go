@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/deepfabric/elasticell-operator/pkg/gateway"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/gateway"
 )
 
 // Replies that clients need during their greeting, as regular expressions.

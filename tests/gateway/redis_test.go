@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/deepfabric/elasticell-operator/pkg/gateway"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/gateway"
 )
 
 // startRedis starts an empty Redis and returns its address.

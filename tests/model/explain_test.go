@@ -18,7 +18,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	"github.com/deepfabric/elasticell-operator/pkg/cli"
+	"github.com/deepfabric/elasticell-operator/pkg/tools/cli"
 )
 
 // explain returns what kubectl cell explain says now.

@@ -14,8 +14,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
-	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdtest"
 	"github.com/deepfabric/elasticell-operator/pkg/sim"
+	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
 )
 
 // runAndRecover runs do on a ready cluster, and requires that the cluster recovers.
@@ -74,7 +74,7 @@ func (r *Run) reusePDAddress() (end func()) {
 	if p == nil {
 		return func() {}
 	}
-	other := pdtest.New(pdtest.Config{ClusterID: 0xb, Members: []string{p.Name}, Now: time.Now})
+	other := pdsim.New(pdsim.Config{ClusterID: 0xb, Members: []string{p.Name}, Now: time.Now})
 	r.World.OverrideHandler(p.Status.PodIP, other.Handler(p.Name))
 	return func() {
 		for _, call := range other.Calls() {

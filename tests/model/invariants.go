@@ -15,8 +15,8 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdtest"
 	"github.com/deepfabric/elasticell-operator/pkg/sim"
+	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
 )
 
 // checkWrite checks the invariants for a write against the actual state of the world, regardless
@@ -322,7 +322,7 @@ func (r *Run) checkTombstone(w Write) {
 // checkAddMember checks that all other members run, and that a pod is waiting to become one. PD refuses to add a
 // member again.
 func (r *Run) checkAddMember(w Write) {
-	if slices.ContainsFunc(r.World.PD.MemberInfos(), func(m pdtest.MemberInfo) bool { return m.PeerURL == w.body }) {
+	if slices.ContainsFunc(r.World.PD.MemberInfos(), func(m pdsim.MemberInfo) bool { return m.PeerURL == w.body }) {
 		return
 	}
 	if !slices.ContainsFunc(r.podsOf(naming.PD), func(p *corev1.Pod) bool {

@@ -13,8 +13,8 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdtest"
 	"github.com/deepfabric/elasticell-operator/pkg/sim"
+	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
 )
 
 func (r *Run) statefulSet(c naming.Component) *appsv1.StatefulSet {
@@ -121,7 +121,7 @@ func (r *Run) isServing(p *corev1.Pod) bool {
 }
 
 // storeOfPod returns the store of a pod, or nil. It ignores tombstones.
-func (r *Run) storeOfPod(pod string) *pdtest.StoreInfo {
+func (r *Run) storeOfPod(pod string) *pdsim.StoreInfo {
 	for _, s := range r.World.PD.StoreInfos() {
 		if s.State != pdapi.Tombstone && naming.PodAtAddress(sim.Cluster, naming.Store, s.Address) == pod {
 			return &s
@@ -130,7 +130,7 @@ func (r *Run) storeOfPod(pod string) *pdtest.StoreInfo {
 	return nil
 }
 
-func (r *Run) memberOfPod(pod string) *pdtest.MemberInfo {
+func (r *Run) memberOfPod(pod string) *pdsim.MemberInfo {
 	for _, m := range r.World.PD.MemberInfos() {
 		if naming.PodAtAddress(sim.Cluster, naming.PD, m.PeerURL) == pod {
 			return &m

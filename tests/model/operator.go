@@ -15,9 +15,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"github.com/deepfabric/elasticell-operator/pkg/controller"
+	"github.com/deepfabric/elasticell-operator/pkg/controller/cellcluster"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/pdstate"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
 	"github.com/deepfabric/elasticell-operator/pkg/sim"
 )
 
@@ -39,7 +39,7 @@ func (r *Run) startOperator() *operator {
 	r.operators++
 	o := &operator{run: r, number: r.operators, done: make(chan struct{})}
 	kube, cells := r.API.Connect(sim.Link{Sight: r.sight(), Intercept: o.handleRequest})
-	c, err := controller.New(controller.Options{
+	c, err := cellcluster.New(cellcluster.Options{
 		Kube: kube, Cells: cells, Events: eventRecorder{o},
 		PD: pdapi.NewFactory(pdapi.Options{Transport: r.World.Connect(o.interceptPD)}),
 		// A single worker and no jitter keep runs reproducible.

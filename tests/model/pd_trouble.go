@@ -13,7 +13,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdtest"
+	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
 )
 
 // pdTrouble is a problem that PD has for some seconds.
@@ -31,16 +31,16 @@ const (
 	idlePollSeconds = 35
 )
 
-func setModes(m pdtest.Mode) func(*Run) { return func(r *Run) { r.World.PD.SetAllModes(m) } }
+func setModes(m pdsim.Mode) func(*Run) { return func(r *Run) { r.World.PD.SetAllModes(m) } }
 
 var doNothing = func(*Run) {}
 
 // pdTroubles are all kinds of trouble.
 var pdTroubles = []pdTrouble{
-	{name: "silent", begin: setModes(pdtest.Unresponsive), end: setModes(pdtest.Healthy)},
-	{name: "talking garbage", begin: setModes(pdtest.Garbage), end: setModes(pdtest.Healthy)},
-	{name: "refusing with code 1", begin: setModes(pdtest.Refusing), end: setModes(pdtest.Healthy)},
-	{name: "panicking", begin: setModes(pdtest.Panicking), end: setModes(pdtest.Healthy)},
+	{name: "silent", begin: setModes(pdsim.Unresponsive), end: setModes(pdsim.Healthy)},
+	{name: "talking garbage", begin: setModes(pdsim.Garbage), end: setModes(pdsim.Healthy)},
+	{name: "refusing with code 1", begin: setModes(pdsim.Refusing), end: setModes(pdsim.Healthy)},
+	{name: "panicking", begin: setModes(pdsim.Panicking), end: setModes(pdsim.Healthy)},
 	{name: "leaderless", begin: func(r *Run) { r.World.PD.ExpireLeaderLease() }, end: doNothing},
 	{name: "freshly elected", begin: func(r *Run) { r.World.ElectAnotherLeader() }, end: doNothing},
 	{name: "not hearing of the stores", begin: doNothing, end: doNothing, falsify: withoutHeartbeats},

@@ -16,10 +16,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/deepfabric/elasticell-operator/pkg/capture"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/plan"
 	"github.com/deepfabric/elasticell-operator/pkg/sim"
+	"github.com/deepfabric/elasticell-operator/pkg/tools/capture"
+	"github.com/deepfabric/elasticell-operator/pkg/tools/plan"
 )
 
 // After an edit, the operator does what the plan says: the same steps with the same members, in the same order, and with the

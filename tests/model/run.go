@@ -16,8 +16,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	"github.com/deepfabric/elasticell-operator/pkg/plan"
 	"github.com/deepfabric/elasticell-operator/pkg/sim"
+	"github.com/deepfabric/elasticell-operator/pkg/tools/plan"
 )
 
 const (

@@ -38,8 +38,8 @@
 //
 // # fixture
 //
-// fixture adds a PD that answers requests to the Fakes. There is one in pkg/manager/store and one in
-// pkg/manager/pd. In pkg/manager/store, runStep lets an operation decide and act once, and advance lets time
+// fixture adds a PD that answers requests to the Fakes. There is one in pkg/manager/member/store and one in
+// pkg/manager/member/pd. In pkg/manager/member/store, runStep lets an operation decide and act once, and advance lets time
 // pass:
 //
 //	c := clusterWithStores(3)
@@ -47,7 +47,7 @@
 //	f.runStep(operation("UpgradeStore"))
 //	assert.Equal(t, []string{"patch Pod demo-store-0"}, f.Writes())
 //
-// In pkg/manager/pd, sync runs the manager once:
+// In pkg/manager/member/pd, sync runs the manager once:
 //
 //	f := newFixture(NewFakes())
 //	f.sync(t, Cluster("demo"), nil)
@@ -55,7 +55,7 @@
 //
 // # changeFixture
 //
-// changeFixture in pkg/manager/pd extends the fixture with the operations that add and remove PDs:
+// changeFixture in pkg/manager/member/pd extends the fixture with the operations that add and remove PDs:
 //
 //	c := clusterWithPDs(3)
 //	s := newChangeFixture(t, c, 3) // with 3 stores
@@ -67,7 +67,7 @@
 //
 // [World] also simulates the StatefulSet controller, the kubelet and the clock, so that operations run to
 // their end. It fails the test as soon as a write endangers data. [World.CrashAt] makes the operator crash at
-// any write. fullSync runs all managers and operations; pkg/manager/pd and pkg/manager/store each have one.
+// any write. fullSync runs all managers and operations; pkg/manager/member/pd and pkg/manager/member/store each have one.
 //
 //	w := NewWorld(t, fullSync)
 //	w.Cluster.Spec.PD.Image = "pd:2"
@@ -89,7 +89,7 @@
 //
 // # simulation
 //
-// simulation in pkg/controller runs a whole controller on an API, and simulates the rest of Kubernetes and
+// simulation in pkg/controller/cellcluster runs a whole controller on an API, and simulates the rest of Kubernetes and
 // Elasticell. Its time is that of a synctest bubble, so minutes pass in milliseconds.
 //
 //	simulate(t, func(s *simulation) {
@@ -102,7 +102,7 @@
 //
 // # statusFixture
 //
-// statusFixture in pkg/controller is a status writer with a clock. write computes a status with one wait, and
+// statusFixture in pkg/controller/cellcluster is a status writer with a clock. write computes a status with one wait, and
 // returns whether it was written:
 //
 //	s := newStatusFixture(Cluster("demo", Bootstrapped))

@@ -21,7 +21,7 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	"github.com/deepfabric/elasticell-operator/pkg/control"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
-	"github.com/deepfabric/elasticell-operator/pkg/pdstate"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
 )
 
 // Fakes holds fakes of all controls and the caches that they write to. It is not safe for concurrent use.

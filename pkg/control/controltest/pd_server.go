@@ -13,13 +13,13 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdtest"
+	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
 )
 
 // NewPD returns a PD at the addresses that Running gives to the PD pods of a cluster. Its clock stands at Now
 // unless configure changes that.
-func NewPD(c *v1alpha1.CellCluster, configure ...func(*pdtest.Config)) *pdtest.PD {
-	config := pdtest.Config{
+func NewPD(c *v1alpha1.CellCluster, configure ...func(*pdsim.Config)) *pdsim.PD {
+	config := pdsim.Config{
 		ClusterID: 0xc1,
 		Cells:     CellCount,
 		Now:       Now,
@@ -38,27 +38,27 @@ func NewPD(c *v1alpha1.CellCluster, configure ...func(*pdtest.Config)) *pdtest.P
 	for _, f := range configure {
 		f(&config)
 	}
-	return pdtest.New(config)
+	return pdsim.New(config)
 }
 
 // FarmPDFactory returns a factory of clients that reach the PDs in a farm.
-func FarmPDFactory(farm *pdtest.Farm) pdapi.Factory {
+func FarmPDFactory(farm *pdsim.Farm) pdapi.Factory {
 	return pdapi.NewFactory(pdapi.Options{Transport: farm, Timeout: time.Second})
 }
 
 // PDFactory returns a factory of clients of the given PDs. The clients' time stands at Now.
-func PDFactory(pds ...*pdtest.PD) pdapi.Factory {
-	return pdapi.NewFactory(pdapi.Options{Transport: pdtest.NewFarm(pds...), Timeout: time.Second, Now: Now})
+func PDFactory(pds ...*pdsim.PD) pdapi.Factory {
+	return pdapi.NewFactory(pdapi.Options{Transport: pdsim.NewFarm(pds...), Timeout: time.Second, Now: Now})
 }
 
 // AddStores starts stores in the pods of the first n ordinals and lets PD settle. It returns the IDs of the
 // stores.
-func AddStores(t testing.TB, pd *pdtest.PD, c *v1alpha1.CellCluster, n int32) []uint64 {
+func AddStores(t testing.TB, pd *pdsim.PD, c *v1alpha1.CellCluster, n int32) []uint64 {
 	t.Helper()
 	var ids []uint64
 	for i := range n {
 		s := Store(0, i)
-		id, err := pd.AddStore(pdtest.Store{Address: s.Address, ClientAddress: s.ClientAddress, Zone: s.Labels["zone"], Rack: s.Labels["rack"]})
+		id, err := pd.AddStore(pdsim.Store{Address: s.Address, ClientAddress: s.ClientAddress, Zone: s.Labels["zone"], Rack: s.Labels["rack"]})
 		require.NoError(t, err)
 		ids = append(ids, id)
 	}

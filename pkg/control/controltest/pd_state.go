@@ -11,7 +11,7 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/pdstate"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
 )
 
 // ClusterID is the cluster ID in PD's answers, in hexadecimal.
@@ -120,8 +120,8 @@ func Unreachable(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) {
 // Stale makes PD's answer too old to be trusted.
 func Stale(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) { s.At = Now().Add(-time.Hour) }
 
-// YoungLeader gives PD a new leader, to which no store has reported yet.
-func YoungLeader(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) {
+// NewlyElectedLeader gives PD a new leader, to which no store has reported yet.
+func NewlyElectedLeader(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) {
 	s.LeaderSince = Now().Add(-time.Second)
 	for i := range s.Stores {
 		NoHeartbeatYet(&s.Stores[i])

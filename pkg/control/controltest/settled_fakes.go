@@ -11,9 +11,9 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
-	"github.com/deepfabric/elasticell-operator/pkg/launch"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
@@ -32,7 +32,7 @@ func SettledFakes(c *v1alpha1.CellCluster) *Fakes {
 	}
 	mustApply(f.NetworkPolicies.Apply(ctx, desired.NetworkPolicy(c, ""), nil))
 	f.ApplyWorkloads(c)
-	join := launch.Membership{State: launch.ClusterExisting}
+	join := startplan.Membership{State: startplan.ClusterExisting}
 	for i := range c.Spec.PD.Replicas {
 		join.Members = append(join.Members, desired.PDMember(c, i))
 		f.Add(Pod(c, naming.PD, i, Ready), Claim(c, naming.PD, i))

@@ -20,8 +20,8 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdtest"
-	"github.com/deepfabric/elasticell-operator/pkg/pdstate"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
+	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
 )
 
 // World simulates one cluster and its surroundings: the fakes, a PD that behaves like the real one, a clock,
@@ -31,7 +31,7 @@ type World struct {
 	*Fakes
 	T       testing.TB
 	Cluster *v1alpha1.CellCluster
-	PD      *pdtest.PD
+	PD      *pdsim.PD
 	// State is PD's last answer, as the poller would keep it. Each step asks PD again.
 	State *pdstate.Snapshot
 	// Sync is the sync that each step runs.
@@ -46,7 +46,7 @@ type World struct {
 	// AllowStoppingLeaders permits the operator to stop stores while they lead cells.
 	AllowStoppingLeaders bool
 
-	farm               *pdtest.Farm
+	farm               *pdsim.Farm
 	pdFactory          pdapi.Factory
 	seconds            atomic.Int64 // since Now
 	processes          map[string]*process
@@ -84,7 +84,7 @@ func NewWorld(t testing.TB, operator func(*World) Sync, modify ...func(*v1alpha1
 	c := Cluster("demo", append([]func(*v1alpha1.CellCluster){Bootstrapped}, modify...)...)
 	w := &World{Fakes: NewFakes(), T: t, Cluster: c, NewOperator: operator, NeverReady: map[string]bool{}, NeverStarts: map[string]bool{}, Wiped: map[string]bool{},
 		processes: map[string]*process{}, disks: map[string]uint64{}, restartHashes: map[string]string{}}
-	w.PD = pdtest.New(pdtest.Config{
+	w.PD = pdsim.New(pdsim.Config{
 		Members:     memberNames(c),
 		ClientURL:   func(name string) string { o, _ := naming.Ordinal(name); return pdEndpoint(o) },
 		PeerURL:     func(name string) string { o, _ := naming.Ordinal(name); return PDMember(c, o).PeerURLs[0] },
@@ -94,7 +94,7 @@ func NewWorld(t testing.TB, operator func(*World) Sync, modify ...func(*v1alpha1
 		Cells:       WorldCellCount,
 		KeepCalls:   -1,
 	})
-	w.farm = pdtest.NewFarm(w.PD)
+	w.farm = pdsim.NewFarm(w.PD)
 	w.pdFactory = pdapi.NewFactory(pdapi.Options{Transport: w.farm, Now: w.Now})
 	w.Sync = operator(w)
 	w.RunUntil("the cluster is healthy", 60, w.IsSettled)

@@ -17,7 +17,7 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdtest"
+	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
 )
 
 // process is the program that runs in a pod.
@@ -184,7 +184,7 @@ func (w *World) startProcess(component naming.Component, p *corev1.Pod) bool {
 		return false // its volume is being deleted
 	}
 	s := Store(0, ordinal)
-	as := pdtest.Store{Address: s.Address, ClientAddress: s.ClientAddress, Zone: "zone-1", Rack: p.Name}
+	as := pdsim.Store{Address: s.Address, ClientAddress: s.ClientAddress, Zone: "zone-1", Rack: p.Name}
 	id, err := w.disks[string(claim.UID)], error(nil)
 	if id != 0 {
 		err = w.PD.StartStore(id, as)
@@ -192,7 +192,7 @@ func (w *World) startProcess(component naming.Component, p *corev1.Pod) bool {
 		id, err = w.PD.AddStore(as)
 	}
 	if err != nil {
-		if !errors.Is(err, pdtest.ErrTombstone) && !w.Wiped[p.Name] {
+		if !errors.Is(err, pdsim.ErrTombstone) && !w.Wiped[p.Name] {
 			w.T.Errorf("store in pod %s dies: %v", p.Name, err)
 		}
 		return false

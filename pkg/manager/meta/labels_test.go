@@ -21,7 +21,7 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/meta"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
-	"github.com/deepfabric/elasticell-operator/pkg/pdstate"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
 )
 
 const labelDelay = 10 * time.Second

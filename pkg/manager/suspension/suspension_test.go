@@ -17,12 +17,12 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
-	"github.com/deepfabric/elasticell-operator/pkg/manager/pd"
-	"github.com/deepfabric/elasticell-operator/pkg/manager/proxy"
-	"github.com/deepfabric/elasticell-operator/pkg/manager/store"
+	"github.com/deepfabric/elasticell-operator/pkg/manager/member/pd"
+	"github.com/deepfabric/elasticell-operator/pkg/manager/member/proxy"
+	"github.com/deepfabric/elasticell-operator/pkg/manager/member/store"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/suspension"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
-	"github.com/deepfabric/elasticell-operator/pkg/pdstate"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
 )
 
 func suspended(c *v1alpha1.CellCluster) { c.Spec.Suspend = true }

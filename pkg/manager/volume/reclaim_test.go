@@ -17,7 +17,7 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/manager/volume"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/pdstate"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
 )
 
 // listRemovedStore makes PD list a store with the ID that Retired sets, in this state.

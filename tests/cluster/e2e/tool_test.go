@@ -21,7 +21,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/cluster"
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/host"
-	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/plan"
+	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/layout"
 )
 
 const enableVariable = "CELL_CLUSTER_E2E"
@@ -122,7 +122,7 @@ func findLeftovers(t *testing.T, name, stateDir string) []string {
 	if _, err := os.Stat(stateDir); err == nil {
 		found = append(found, stateDir)
 	}
-	namespaces, err := host.NetNSNames(func(netns string) bool { return plan.OwnsNetNS(name, netns) })
+	namespaces, err := host.NetNSNames(func(netns string) bool { return layout.OwnsNetNS(name, netns) })
 	require.NoError(t, err)
 	found = append(found, namespaces...)
 	mounts, err := os.ReadFile("/proc/self/mountinfo")

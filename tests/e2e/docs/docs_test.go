@@ -30,7 +30,7 @@ const blockTimeout = 5 * time.Minute
 // TestDocumentedCommands runs the blocks of README.md and then those of the pages in docs, all on one
 // Kubernetes. It stops at the first block that fails.
 func TestDocumentedCommands(t *testing.T) {
-	w := harness.WorldOrSkip(t)
+	w := harness.EnvironmentOrSkip(t)
 	w.DescribeOnFailure(t, "cell")
 	for _, page := range documentPages(t, w.Root) {
 		text, err := os.ReadFile(filepath.Join(w.Root, page))
@@ -49,7 +49,7 @@ func TestDocumentedCommands(t *testing.T) {
 	}
 }
 
-func runBlock(t *testing.T, w *harness.World, place string, b Block) {
+func runBlock(t *testing.T, w *harness.Environment, place string, b Block) {
 	ctx, cancel := context.WithTimeout(t.Context(), blockTimeout)
 	defer cancel()
 	shell := exec.CommandContext(ctx, "bash", "-euxo", "pipefail", "-c", b.Commands)

@@ -27,13 +27,13 @@ import (
 
 // Cluster is a cell cluster that was installed as a release of charts/cell-cluster.
 type Cluster struct {
-	w *World
+	w *Environment
 	// Release is the helm release. Namespace and Name are those of the CellCluster.
 	Release, Namespace, Name string
 }
 
 // Cluster returns a handle for a cell cluster, which need not exist yet.
-func (w *World) Cluster(namespace, release, name string) *Cluster {
+func (w *Environment) Cluster(namespace, release, name string) *Cluster {
 	return &Cluster{w: w, Namespace: namespace, Release: release, Name: name}
 }
 

@@ -26,7 +26,7 @@ const (
 	// EnableVariable is the environment variable that enables the tests. They need root, several minutes, and
 	// the images in _out/images.
 	EnableVariable = "CELL_E2E"
-	// worldVariable passes the World to the test process that runs inside the cluster's network.
+	// worldVariable passes the Environment to the test process that runs inside the cluster's network.
 	worldVariable = "CELL_E2E_WORLD"
 )
 
@@ -45,8 +45,8 @@ type Options struct {
 var (
 	keep = flag.Bool("keep", false, "leave the Kubernetes up after the tests; the next run replaces it")
 
-	// currentWorld is the World of this process, or nil if the tests are not enabled.
-	currentWorld *World
+	// currentWorld is the Environment of this process, or nil if the tests are not enabled.
+	currentWorld *Environment
 )
 
 // Main runs the tests of a binary on a Kubernetes cluster of their own and returns the exit code. If
@@ -70,7 +70,7 @@ func Main(m *testing.M, o Options) int {
 }
 
 func runWithWorld(m *testing.M, text string) int {
-	w := &World{}
+	w := &Environment{}
 	err := json.Unmarshal([]byte(text), w)
 	if err == nil {
 		err = w.connectClients()
@@ -138,12 +138,12 @@ func lockClusterName(name string) (unlock func(), err error) {
 }
 
 // newWorld builds cell-cluster, the tool that brings up Kubernetes.
-func newWorld(ctx context.Context, bin, name string) (*World, error) {
+func newWorld(ctx context.Context, bin, name string) (*Environment, error) {
 	root, err := findProjectRoot()
 	if err != nil {
 		return nil, err
 	}
-	w := &World{Name: name, Root: root, Program: filepath.Join(bin, "cell-cluster")}
+	w := &Environment{Name: name, Root: root, Program: filepath.Join(bin, "cell-cluster")}
 	build := exec.CommandContext(ctx, "go", "build", "-C", filepath.Join(root, "tests/cluster"), "-o", w.Program, ".")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
@@ -169,7 +169,7 @@ func findProjectRoot() (string, error) {
 // ImageArchives are the files that `make image elasticell-images` writes to _out/images.
 var ImageArchives = []string{"cell-operator.tar", "elasticell-pd.tar", "elasticell-store.tar", "elasticell-proxy.tar"}
 
-func (w *World) startKubernetes(ctx context.Context, o Options) error {
+func (w *Environment) startKubernetes(ctx context.Context, o Options) error {
 	archives := make([]string, len(ImageArchives))
 	for i, image := range ImageArchives {
 		archives[i] = w.ImageArchivePath(image)
@@ -198,7 +198,7 @@ func (w *World) startKubernetes(ctx context.Context, o Options) error {
 
 // removeKubernetes tries twice, because the kernel may still hold resources of processes that have just
 // ended.
-func (w *World) removeKubernetes(ctx context.Context) error {
+func (w *Environment) removeKubernetes(ctx context.Context) error {
 	err := w.clusterCommand(ctx, "down").Run()
 	if err == nil {
 		return nil
@@ -210,7 +210,7 @@ func (w *World) removeKubernetes(ctx context.Context) error {
 }
 
 // rerunInClusterNetwork runs this test binary again, with the same arguments, in the cluster's network.
-func (w *World) rerunInClusterNetwork(ctx context.Context) (int, error) {
+func (w *Environment) rerunInClusterNetwork(ctx context.Context) (int, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return 1, fmt.Errorf("find the test binary: %w", err)

@@ -26,7 +26,7 @@ const policyTable = "table inet cell_network_policies"
 
 // EnforceNetworkPolicies enforces the NetworkPolicies of a namespace until the test ends, since the network of
 // cell-cluster does not. It writes rules into the network namespaces of the nodes, and keeps up with new pods.
-func (w *World) EnforceNetworkPolicies(t *testing.T, namespace string) {
+func (w *Environment) EnforceNetworkPolicies(t *testing.T, namespace string) {
 	t.Helper()
 	nodes, err := w.Kube.CoreV1().Nodes().List(t.Context(), metav1.ListOptions{})
 	require.NoError(t, err)
@@ -75,7 +75,7 @@ func (w *World) EnforceNetworkPolicies(t *testing.T, namespace string) {
 	})
 }
 
-func (w *World) readPolicyRules(ctx context.Context, namespace string) (string, error) {
+func (w *Environment) readPolicyRules(ctx context.Context, namespace string) (string, error) {
 	policies, err := w.Kube.NetworkingV1().NetworkPolicies(namespace).List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return "", err

@@ -22,13 +22,13 @@ import (
 )
 
 // ChangeNode runs one of the `cell-cluster node` commands on a node: stop, start, cut or join.
-func (w *World) ChangeNode(t *testing.T, verb, name string) {
+func (w *Environment) ChangeNode(t *testing.T, verb, name string) {
 	t.Helper()
 	require.NoError(t, w.TryChangeNode(verb, name))
 }
 
 // TryChangeNode is ChangeNode for cleanups, when the node may already be back to normal.
-func (w *World) TryChangeNode(verb, name string) error {
+func (w *Environment) TryChangeNode(verb, name string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
 	if out, err := w.clusterCommand(ctx, "node", verb, name).CombinedOutput(); err != nil {
@@ -111,7 +111,7 @@ func startedContainerIDs(p *corev1.Pod) []string {
 
 // CrashOperator kills the operator's processes and deletes its pods immediately. The new pods start at once,
 // whereas the kubelet would delay the restart of a crashed container.
-func (w *World) CrashOperator(t *testing.T) {
+func (w *Environment) CrashOperator(t *testing.T) {
 	t.Helper()
 	for _, p := range w.OperatorPods(t) {
 		for _, id := range startedContainerIDs(&p) {

@@ -38,7 +38,7 @@ var defaultOperator struct {
 
 // EnsureOperator installs the operator with the chart's defaults, unless it is installed already. Its
 // namespace enforces the restricted Pod Security level.
-func (w *World) EnsureOperator(t *testing.T) {
+func (w *Environment) EnsureOperator(t *testing.T) {
 	t.Helper()
 	defaultOperator.Lock()
 	defer defaultOperator.Unlock()
@@ -53,7 +53,7 @@ func (w *World) EnsureOperator(t *testing.T) {
 
 // InstallCustomOperator installs an operator that differs from the chart's defaults, and uninstalls it when
 // the test ends. No other operator may be installed.
-func (w *World) InstallCustomOperator(t *testing.T, args ...string) {
+func (w *Environment) InstallCustomOperator(t *testing.T, args ...string) {
 	t.Helper()
 	w.EnsureNamespace(t, OperatorNamespace, "restricted")
 	w.Helm(t, append([]string{"install", OperatorRelease, "charts/cell-operator", "--namespace=" + OperatorNamespace}, args...)...)
@@ -63,7 +63,7 @@ func (w *World) InstallCustomOperator(t *testing.T, args ...string) {
 
 // UninstallOperator uninstalls the operator. It first scales the operator down, while the operator can still
 // release its lease. Otherwise the next operator would have to wait until the lease expires.
-func (w *World) UninstallOperator(t *testing.T) {
+func (w *Environment) UninstallOperator(t *testing.T) {
 	t.Helper()
 	defaultOperator.Lock()
 	defer defaultOperator.Unlock()
@@ -73,13 +73,13 @@ func (w *World) UninstallOperator(t *testing.T) {
 }
 
 // AwaitOperatorRollout waits until the operator's Deployment is rolled out.
-func (w *World) AwaitOperatorRollout(t *testing.T) {
+func (w *Environment) AwaitOperatorRollout(t *testing.T) {
 	t.Helper()
 	w.Kubectl(t, "--namespace="+OperatorNamespace, "rollout", "status", operatorDeployment, "--timeout=90s")
 }
 
 // ScaleOperator sets the number of the operator's pods and waits until it is reached.
-func (w *World) ScaleOperator(t *testing.T, replicas int) {
+func (w *Environment) ScaleOperator(t *testing.T, replicas int) {
 	t.Helper()
 	w.Kubectl(t, "--namespace="+OperatorNamespace, "scale", operatorDeployment, fmt.Sprintf("--replicas=%d", replicas))
 	if replicas == 0 {
@@ -89,7 +89,7 @@ func (w *World) ScaleOperator(t *testing.T, replicas int) {
 	w.AwaitOperatorRollout(t)
 }
 
-func (w *World) awaitOperatorPodsGone(t *testing.T) {
+func (w *Environment) awaitOperatorPodsGone(t *testing.T) {
 	t.Helper()
 	Eventually(t, "the operator's pods are gone", func() error {
 		if pods := w.OperatorPods(t); len(pods) > 0 {
@@ -100,7 +100,7 @@ func (w *World) awaitOperatorPodsGone(t *testing.T) {
 }
 
 // OperatorPods lists the operator's pods, including those being deleted.
-func (w *World) OperatorPods(t *testing.T) []corev1.Pod {
+func (w *Environment) OperatorPods(t *testing.T) []corev1.Pod {
 	t.Helper()
 	ctx := context.WithoutCancel(t.Context()) // cleanups call this, too
 	pods, err := w.Kube.CoreV1().Pods(OperatorNamespace).List(ctx, metav1.ListOptions{LabelSelector: operatorPodSelector})
@@ -110,7 +110,7 @@ func (w *World) OperatorPods(t *testing.T) []corev1.Pod {
 
 // OperatorLeader returns the identity that holds the operator's lease, and the pod that it belongs to. It
 // returns an error if the lease has no holder.
-func (w *World) OperatorLeader(t *testing.T) (identity, pod string, err error) {
+func (w *Environment) OperatorLeader(t *testing.T) (identity, pod string, err error) {
 	t.Helper()
 	l, err := w.Kube.CoordinationV1().Leases(OperatorNamespace).Get(t.Context(), operatorLease, metav1.GetOptions{})
 	if err != nil {
@@ -125,7 +125,7 @@ func (w *World) OperatorLeader(t *testing.T) (identity, pod string, err error) {
 
 // AwaitOperatorLeader waits until the holder of the lease satisfies a condition, and returns its identity and
 // pod.
-func (w *World) AwaitOperatorLeader(t *testing.T, what string, wanted func(identity, pod string) bool) (identity, pod string) {
+func (w *Environment) AwaitOperatorLeader(t *testing.T, what string, wanted func(identity, pod string) bool) (identity, pod string) {
 	t.Helper()
 	Eventually(t, what, func() error {
 		var err error
@@ -138,7 +138,7 @@ func (w *World) AwaitOperatorLeader(t *testing.T, what string, wanted func(ident
 }
 
 // KillOperatorProcess kills the operator's process in a pod, as a crash would.
-func (w *World) KillOperatorProcess(t *testing.T, pod string) {
+func (w *Environment) KillOperatorProcess(t *testing.T, pod string) {
 	t.Helper()
 	p, err := w.Kube.CoreV1().Pods(OperatorNamespace).Get(t.Context(), pod, metav1.GetOptions{})
 	require.NoError(t, err)

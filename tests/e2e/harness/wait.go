@@ -46,7 +46,7 @@ func EventuallyWithin(t *testing.T, limit time.Duration, what string, check func
 }
 
 // DescribeOnFailure logs the state of a namespace and the operator's log if the test fails.
-func (w *World) DescribeOnFailure(t *testing.T, namespace string) {
+func (w *Environment) DescribeOnFailure(t *testing.T, namespace string) {
 	t.Helper()
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -58,7 +58,7 @@ func (w *World) DescribeOnFailure(t *testing.T, namespace string) {
 // lastTerminations shows how restarted containers ended, with the end of their logs.
 const lastTerminations = `{range .items[*]}{.metadata.name} {.status.containerStatuses[*].lastState.terminated}{"\n"}{end}`
 
-func (w *World) describeNamespace(namespace string) string {
+func (w *Environment) describeNamespace(namespace string) string {
 	var b strings.Builder
 	show := func(args ...string) {
 		out, err := w.TryRun("kubectl", args...)
@@ -91,7 +91,7 @@ func dropStartupNoise(text string) string {
 	return b.String()
 }
 
-func (w *World) unreadyPods(namespace string) []string {
+func (w *Environment) unreadyPods(namespace string) []string {
 	pods, err := w.TryRun("kubectl", "--namespace="+namespace, "get", "pods", "--output",
 		`jsonpath={range .items[*]}{.metadata.name} {.status.conditions[?(@.type=="Ready")].status}{"\n"}{end}`)
 	if err != nil {

@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 // TestAlertsFire lets Prometheus watch two clusters of the same name. One of them has all the troubles for which there
 // are alerts.
 func TestAlertsFire(t *testing.T) {
-	w := harness.WorldOrSkip(t)
+	w := harness.EnvironmentOrSkip(t)
 	w.EnsureOperator(t)
 	chart := impatientChart(t, w)
 	installPrometheus(t, w, chart)
@@ -69,7 +69,7 @@ func TestAlertsFire(t *testing.T) {
 }
 
 // checkDashboards checks that Prometheus has data for all panels, and draws the dashboards into _out/dashboards.
-func checkDashboards(t *testing.T, w *harness.World) {
+func checkDashboards(t *testing.T, w *harness.Environment) {
 	t.Helper()
 	address := w.ForwardPort(t, harness.OperatorNamespace, "deployment/cell-prometheus", 9090)
 	pictures := filepath.Join(w.Root, "_out", "dashboards")
@@ -81,7 +81,7 @@ func checkDashboards(t *testing.T, w *harness.World) {
 
 // impatientChart returns a copy of the operator's chart whose Prometheus looks every second, and whose alerts wait for
 // seconds instead of minutes or hours.
-func impatientChart(t *testing.T, w *harness.World) string {
+func impatientChart(t *testing.T, w *harness.Environment) string {
 	t.Helper()
 	chart := filepath.Join(t.TempDir(), "cell-operator")
 	require.NoError(t, os.CopyFS(chart, os.DirFS(filepath.Join(w.Root, "charts", "cell-operator"))))
@@ -102,7 +102,7 @@ func impatientChart(t *testing.T, w *harness.World) string {
 }
 
 // installPrometheus has the chart run a Prometheus. Grafana cannot start, since its image is not there.
-func installPrometheus(t *testing.T, w *harness.World, chart string) {
+func installPrometheus(t *testing.T, w *harness.Environment, chart string) {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "prometheus")
 	build := exec.CommandContext(t.Context(), "go", "build", "-C", "prometheus", "-tags=remove_all_sd,enable_kubernetes_sd", "-o", program,
@@ -129,7 +129,7 @@ type report struct {
 }
 
 // askPrometheus asks through the API server, which forwards requests to Services.
-func askPrometheus(t *testing.T, w *harness.World, about string) (report, error) {
+func askPrometheus(t *testing.T, w *harness.Environment, about string) (report, error) {
 	t.Helper()
 	var answer struct{ Data report }
 	text, err := w.Kube.CoreV1().Services(harness.OperatorNamespace).ProxyGet("http", "cell-prometheus", "http", "api/v1/"+about, nil).DoRaw(t.Context())
@@ -140,7 +140,7 @@ func askPrometheus(t *testing.T, w *harness.World, about string) (report, error)
 }
 
 // awaitTargets waits until Prometheus scrapes these targets without errors, and no others.
-func awaitTargets(t *testing.T, w *harness.World, want ...string) {
+func awaitTargets(t *testing.T, w *harness.Environment, want ...string) {
 	t.Helper()
 	harness.Eventually(t, "Prometheus scrapes all targets", func() error {
 		r, err := askPrometheus(t, w, "targets")
@@ -167,7 +167,7 @@ func awaitTargets(t *testing.T, w *harness.World, want ...string) {
 }
 
 // awaitAlerts records alerts with their clusters until the wanted ones have fired.
-func awaitAlerts(t *testing.T, w *harness.World, fired map[string]bool, want ...string) {
+func awaitAlerts(t *testing.T, w *harness.Environment, fired map[string]bool, want ...string) {
 	t.Helper()
 	harness.Eventually(t, "these alerts fire: "+strings.Join(want, ", "), func() error {
 		r, err := askPrometheus(t, w, "alerts")

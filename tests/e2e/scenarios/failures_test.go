@@ -26,7 +26,7 @@ const minLoadTime = 30 * time.Second
 // TestFailures injects failures into a cluster. Clients may have to wait, but no acknowledged write may be
 // lost.
 func TestFailures(t *testing.T) {
-	w := harness.WorldOrSkip(t)
+	w := harness.EnvironmentOrSkip(t)
 	w.EnsureOperator(t)
 	w.CreateTestNamespace(t, "befallen", "baseline")
 	c := w.Cluster("befallen", "cell", "hurt")
@@ -87,7 +87,7 @@ func TestFailures(t *testing.T) {
 // TestLongPDOutage keeps all PDs down for longer than Elasticell's programs tolerate by themselves. Stores
 // and proxies must not give PD up, and only the PDs may restart.
 func TestLongPDOutage(t *testing.T) {
-	w := harness.WorldOrSkip(t)
+	w := harness.EnvironmentOrSkip(t)
 	w.EnsureOperator(t)
 	w.CreateTestNamespace(t, "pdsaway", "baseline")
 	c := w.Cluster("pdsaway", "cell", "away")
@@ -106,7 +106,7 @@ func TestLongPDOutage(t *testing.T) {
 // TestNodePowerLoss cuts the power of each node in turn, whatever its members lead. Then it cuts the power of
 // a second node while the first one recovers.
 func TestNodePowerLoss(t *testing.T) {
-	w := harness.WorldOrSkip(t)
+	w := harness.EnvironmentOrSkip(t)
 	w.EnsureOperator(t)
 	w.CreateTestNamespace(t, "power", "baseline")
 	c := w.Cluster("power", "cell", "power")

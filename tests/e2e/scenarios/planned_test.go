@@ -24,7 +24,7 @@ const changeTimeout = 10 * time.Minute
 // TestPlannedChanges makes every kind of planned change to a cluster. No client may wait longer than the
 // limit.
 func TestPlannedChanges(t *testing.T) {
-	w := harness.WorldOrSkip(t)
+	w := harness.EnvironmentOrSkip(t)
 	w.EnsureOperator(t)
 	w.CreateTestNamespace(t, "planned", "baseline")
 	c := w.Cluster("planned", "cell", "planned")
@@ -118,7 +118,7 @@ func replaceMembers(t *testing.T, c *harness.Cluster) {
 }
 
 // drainNode does what an administrator does before and after maintenance of a node.
-func drainNode(t *testing.T, w *harness.World, c *harness.Cluster) {
+func drainNode(t *testing.T, w *harness.Environment, c *harness.Cluster) {
 	pod := naming.Pod(c.Name, naming.Store, 1)
 	node := c.NodeOfPod(t, pod)
 	on := func() (names []string) {
@@ -166,7 +166,7 @@ func awaitReturnedLeader(t *testing.T, c *harness.Cluster, pod string) {
 }
 
 // upgradeWhileKillingOperator upgrades everything while the operator is killed every few seconds.
-func upgradeWhileKillingOperator(t *testing.T, w *harness.World, c *harness.Cluster, values []string) {
+func upgradeWhileKillingOperator(t *testing.T, w *harness.Environment, c *harness.Cluster, values []string) {
 	// Run a single operator, which does not wait for a lease.
 	w.UninstallOperator(t)
 	w.InstallCustomOperator(t, "--set=controllerManager.replicas=1,controllerManager.leaderElection.enabled=false")

@@ -267,5 +267,5 @@ func (l *Lab) RequestReplacement(pod string) {
 
 // WipeVolume erases the volume of a pod and restarts its program.
 func (l *Lab) WipeVolume(pod string) {
-	l.World.WipeVolume(types.NamespacedName{Namespace: l.Namespace, Name: pod})
+	l.Nodes.WipeVolume(types.NamespacedName{Namespace: l.Namespace, Name: pod})
 }

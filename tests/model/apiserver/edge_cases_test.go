@@ -19,7 +19,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
-	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdtest"
+	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
 )
 
 // Edge cases, and the tests that cover them. Package model tries many more moments in memory. The tests here show
@@ -108,8 +108,8 @@ func TestPDAnswersNonsense(t *testing.T) {
 	l.WaitUntil(l.isLabelled, func() string { return "all is labelled" })
 	l.AwaitQuiet()
 	before, pods := l.GetCluster().Status, l.PodUIDs()
-	pd := l.World.PD(l.Key())
-	pd.SetAllModes(pdtest.Garbage)
+	pd := l.Nodes.PD(l.Key())
+	pd.SetAllModes(pdsim.Garbage)
 	l.AwaitDegraded("PDUnknown", "PD's state is unknown")
 	l.EditCluster(Set("spec.store.image", "store:2"), Set("spec.store.replicas", "4"), Set("spec.proxy.replicas", "3"))
 	l.WaitUntil(func() bool { return len(l.PodUIDs()["proxy"]) == 3 }, func() string { return "there is one more proxy" })
@@ -119,7 +119,7 @@ func TestPDAnswersNonsense(t *testing.T) {
 	assert.Subset(t, now["store"], pods["store"], "no store is restarted in the dark")
 	assert.Equal(t, before.Store.Stores, l.GetCluster().Status.Store.Stores, "what was known stands")
 	assert.Equal(t, before.ClusterID, l.GetCluster().Status.ClusterID)
-	pd.SetAllModes(pdtest.Healthy)
+	pd.SetAllModes(pdsim.Healthy)
 	l.CheckAtRest()
 }
 

@@ -22,10 +22,10 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	"github.com/deepfabric/elasticell-operator/pkg/client/clientset/versioned"
-	"github.com/deepfabric/elasticell-operator/pkg/controller"
+	"github.com/deepfabric/elasticell-operator/pkg/controller/cellcluster"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/pdstate"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
 	"github.com/deepfabric/elasticell-operator/tests/internal/kube"
 )
 
@@ -63,7 +63,7 @@ type Operator struct {
 	stop          func()
 }
 
-// ObserveSync implements controller.Metrics.
+// ObserveSync implements cellcluster.Metrics.
 func (o *Operator) ObserveSync(_ time.Duration, result string) {
 	o.syncs.Add(1)
 	if result == "error" {
@@ -107,9 +107,9 @@ func (l *Lab) StartOperator(rule Rule) *Operator {
 	client, err := kubernetes.NewForConfig(builtin)
 	require.NoError(l.T, err)
 	events, stopEvents := newEventRecorder(l.T, client)
-	c, err := controller.New(controller.Options{
+	c, err := cellcluster.New(cellcluster.Options{
 		Kube: client, Cells: cells, Events: events,
-		PD:               pdapi.NewFactory(pdapi.Options{Transport: l.World}),
+		PD:               pdapi.NewFactory(pdapi.Options{Transport: l.Nodes}),
 		LauncherImage:    l.Launcher,
 		Namespaces:       []string{l.Namespace},
 		ClusterResources: true,

@@ -25,9 +25,9 @@ import (
 	"k8s.io/klog/v2"
 
 	"github.com/deepfabric/elasticell-operator/pkg/client/clientset/versioned"
-	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdtest"
+	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
 	"github.com/deepfabric/elasticell-operator/tests/internal/kube"
-	"github.com/deepfabric/elasticell-operator/tests/internal/play"
+	"github.com/deepfabric/elasticell-operator/tests/internal/simnodes"
 )
 
 // Plane is a control plane with its simulated surroundings. All tests of a package share it.
@@ -36,7 +36,7 @@ type Plane struct {
 	Kube    kubernetes.Interface
 	Cells   versioned.Interface
 	Dynamic dynamic.Interface
-	World   *play.World
+	Nodes   *simnodes.Nodes
 
 	controlPlane *kube.ControlPlane
 }
@@ -97,17 +97,17 @@ func (p *Plane) runTests(ctx context.Context, name string, runTests func() int) 
 	}
 	playing, end := context.WithCancel(ctx)
 	defer end()
-	if p.World, err = play.New(playing, p.Config, 3, func(err error) { fmt.Fprintln(os.Stderr, err) }); err != nil {
+	if p.Nodes, err = simnodes.New(playing, p.Config, 3, func(err error) { fmt.Fprintln(os.Stderr, err) }); err != nil {
 		return 1, err
 	}
-	p.World.HeartbeatInterval = time.Second
-	p.World.ProvisionVolumes = true
-	p.World.ConfigurePD = func(c *pdtest.Config) {
+	p.Nodes.HeartbeatInterval = time.Second
+	p.Nodes.ProvisionVolumes = true
+	p.Nodes.ConfigurePD = func(c *pdsim.Config) {
 		c.MemberPause, c.MovesPerStep = time.Second, 8
 		c.PeerDownAfter, c.DownAfter = peerDownAfter, storeDownAfter
 	}
 	played := make(chan error, 1)
-	go func() { played <- p.World.Run(playing) }()
+	go func() { played <- p.Nodes.Run(playing) }()
 	code = runTests()
 	end()
 	return code, <-played

@@ -7,14 +7,14 @@ package bugs
 var Found = []Bug{
 	{
 		Name:   "the replacement of a PD that a user asks for is never begun in a settled cluster",
-		File:   "pkg/manager/pd/replacement.go",
+		File:   "pkg/manager/member/pd/replacement.go",
 		Old:    "	if !areMembersKnown(c) || tooFewToReplace(c) != \"\" {",
 		New:    "	if areMembersKnown(c) || tooFewToReplace(c) != \"\" {",
 		Caught: "TestUndisturbed/replace-pd$",
 	},
 	{
 		Name:   "a PD is removed by what an old view says of its pod",
-		File:   "pkg/manager/pd/change.go",
+		File:   "pkg/manager/member/pd/change.go",
 		Old:    "		return manager.IsMemberStopped(ctx, t.Controls, c, naming.PD, m.Ordinal)\n",
 		New:    "		return true, nil\n",
 		Caught: "TestRestartedBehind/pd-3-to-5",
@@ -34,57 +34,57 @@ var Found = []Bug{
 		Caught: "TestTwoOperators/create", Only: "comes",
 	},
 	{
-		Name:   "time alone makes an answer of a young PD leader certain",
-		File:   "pkg/pdstate/snapshot.go",
+		Name:   "time alone makes an answer of a newly elected PD leader certain",
+		File:   "pkg/pdapi/pdstate/snapshot.go",
 		Old:    "if s.At.Sub(s.LeaderSince) >=",
 		New:    "if time.Since(s.LeaderSince) >=",
-		Caught: "TestInconclusive", Unit: "pkg/pdstate",
+		Caught: "TestInconclusive", Unit: "pkg/pdapi/pdstate",
 	},
 	{
 		Name:   "a claim that is set aside is marked for a replacement too",
 		File:   "pkg/observed/member.go",
 		Old:    "	if m.Claim == nil || m.IsRetired() {\n		return 0",
 		New:    "	if m.Claim == nil {\n		return 0",
-		Caught: "TestDecideRemoval", Unit: "pkg/manager/store", // the model never marks a claim that was set aside in the meantime
+		Caught: "TestDecideRemoval", Unit: "pkg/manager/member/store", // the model never marks a claim that was set aside in the meantime
 	},
 	{
 		Name:   "a store starts again on a volume that is being deleted",
-		File:   "pkg/manager/store/departure.go",
+		File:   "pkg/manager/member/store/departure.go",
 		Old:    "	if err := t.Controls.Pods.Delete(ctx, pod); err != nil {",
 		New:    "	if err := t.Controls.Pods.Delete(ctx, m.Pod); err != nil {",
-		Caught: "TestClaimAndPodDeletedTogether", Unit: "pkg/manager/store",
+		Caught: "TestClaimAndPodDeletedTogether", Unit: "pkg/manager/member/store",
 	},
 	{
 		Name:   "a store that has started on a volume that is being deleted is stopped at once",
-		File:   "pkg/manager/store/replacement.go",
+		File:   "pkg/manager/member/store/replacement.go",
 		Old:    "		case m.ClaimTerminating() && m.Store != nil:",
 		New:    "		case m.ClaimTerminating() && m.Store != nil && false:",
-		Caught: "TestDecideFailover", Unit: "pkg/manager/store", // the model finds it in 2 of 104 crashes of a workload, at varying writes
+		Caught: "TestDecideFailover", Unit: "pkg/manager/member/store", // the model finds it in 2 of 104 crashes of a workload, at varying writes
 	},
 	{
 		Name:   "a PD whose disk was lost before a new spec is never replaced",
-		File:   "pkg/manager/pd/replacement.go",
+		File:   "pkg/manager/member/pd/replacement.go",
 		Old:    "	if started.IsZero() || c.Now.Sub(started) <=",
 		New:    "	if !started.IsZero() || c.Now.Sub(started) <=",
-		Caught: "TestDecideReplacement", Unit: "pkg/manager/pd", // the model finds it with some seeds of TestChangesOfMind
+		Caught: "TestDecideReplacement", Unit: "pkg/manager/member/pd", // the model finds it with some seeds of TestChangesOfMind
 	},
 	{
 		Name:   "a quorum that is lost amid the removal of a PD is lost for ever",
-		File:   "pkg/manager/pd/change.go",
+		File:   "pkg/manager/member/pd/change.go",
 		Old:    "	return c.PDState.Err != nil && c.Now.Sub",
 		New:    "	return c.PDState.Err == nil && c.Now.Sub",
-		Caught: "TestDecideChange", Unit: "pkg/manager/pd", // likewise
+		Caught: "TestDecideChange", Unit: "pkg/manager/member/pd", // likewise
 	},
 	{
 		Name:   "nobody looks again when a PD leader has led for long and no store has reported to it",
-		File:   "pkg/pdstate/changes.go",
-		Old:    "before.isLeaderTooYoung() && !after.isLeaderTooYoung()",
-		New:    "before.isLeaderTooYoung() && after.LeaderEndpoint == \"\"",
-		Caught: "TestChanges", Unit: "pkg/pdstate", // found on real nodes
+		File:   "pkg/pdapi/pdstate/changes.go",
+		Old:    "before.isLeaderNewlyElected() && !after.isLeaderNewlyElected()",
+		New:    "before.isLeaderNewlyElected() && after.LeaderEndpoint == \"\"",
+		Caught: "TestChanges", Unit: "pkg/pdapi/pdstate", // found on real nodes
 	},
 	{
 		Name:   "PDs that have no leader are restarted by nobody while one of them is away",
-		File:   "pkg/manager/pd/remediation.go",
+		File:   "pkg/manager/member/pd/remediation.go",
 		Old:    "return observed.IsRecovering(p, c.Now) })",
 		New:    "return !observed.IsPodReady(p) })",
 		Caught: "TestUndisturbed/pds-are-wedged-and-one-is-away",
@@ -98,38 +98,38 @@ var Found = []Bug{
 	},
 	{
 		Name:   "the last PD is not replaced while it has not joined",
-		File:   "pkg/manager/pd/replacement.go",
+		File:   "pkg/manager/member/pd/replacement.go",
 		Old:    "m.State == observed.Joining && (observed.StartedAt",
 		New:    "m.State == observed.Joining && (m.Pod != nil || observed.StartedAt",
-		Caught: "TestUnjoinedPDIsReplaced", Unit: "pkg/manager/pd",
+		Caught: "TestUnjoinedPDIsReplaced", Unit: "pkg/manager/member/pd",
 	},
 	{
 		Name:   "a scale-out of PD is not taken back while another PD is gone",
-		File:   "pkg/manager/pd/change.go",
+		File:   "pkg/manager/member/pd/change.go",
 		Old:    "		if m.State == observed.Joined { //",
 		New:    "		{ //",
-		Caught: "TestCancelScaleOutWithoutPD", Unit: "pkg/manager/pd",
+		Caught: "TestCancelScaleOutWithoutPD", Unit: "pkg/manager/member/pd",
 	},
 	{
 		Name:   "a PD that could not come back is restarted for want of a leader",
-		File:   "pkg/manager/pd/remediation.go",
+		File:   "pkg/manager/member/pd/remediation.go",
 		Old:    " && why == \"\"",
 		New:    "",
-		Caught: "TestUnreschedulablePDIsNotRestarted", Unit: "pkg/manager/pd",
+		Caught: "TestUnreschedulablePDIsNotRestarted", Unit: "pkg/manager/member/pd",
 	},
 	{
 		Name:   "PDs are restarted though a leader is forwarded to",
 		File:   "pkg/pdapi/leader.go",
 		Old:    "			kind = ErrLeaderUnreachable\n",
 		New:    "",
-		Caught: "TestRunRemediation", Unit: "pkg/manager/pd",
+		Caught: "TestRunRemediation", Unit: "pkg/manager/member/pd",
 	},
 	{
 		Name:   "a node that stays cordoned loses its turn for good",
-		File:   "pkg/manager/store/node_drain.go",
+		File:   "pkg/manager/member/store/node_drain.go",
 		Old:    "c.Now.Sub(since)/turn%2 == 1",
 		New:    "c.Now.Sub(since)/turn >= 1",
-		Caught: "TestDecideNodeDrain", Unit: "pkg/manager/store",
+		Caught: "TestDecideNodeDrain", Unit: "pkg/manager/member/store",
 	},
 	{
 		Name:   "the lease counts from the answer to its renewal",
@@ -140,38 +140,38 @@ var Found = []Bug{
 	},
 	{
 		Name:   "a cluster whose cells have no majority counts as available",
-		File:   "pkg/controller/status.go",
+		File:   "pkg/controller/cellcluster/status.go",
 		Old:    "if 2*reporting <= len(peers) {",
 		New:    "if reporting == 0 {",
-		Caught: "TestPhasesAndConditions", Unit: "pkg/controller",
+		Caught: "TestPhasesAndConditions", Unit: "pkg/controller/cellcluster",
 	},
 	{
 		Name:   "a PD that a new spec breaks loses its volume again and again",
-		File:   "pkg/manager/pd/replacement.go",
+		File:   "pkg/manager/member/pd/replacement.go",
 		Old:    "!m.IsOutdated() && !wasCreatedWithClaim(m)",
 		New:    "!m.IsOutdated()",
-		Caught: "TestDecideReplacement", Unit: "pkg/manager/pd",
+		Caught: "TestDecideReplacement", Unit: "pkg/manager/member/pd",
 	},
 	{
 		Name:   "a store is evicted with its volume since its replacement has been noted",
-		File:   "pkg/manager/store/checks.go",
+		File:   "pkg/manager/member/store/checks.go",
 		Old:    "return m.ClaimTerminating() && (",
 		New:    "return m.ClaimDeletedByUser() && (",
-		Caught: "TestNoRestartLosesVolume", Unit: "pkg/manager/store",
+		Caught: "TestNoRestartLosesVolume", Unit: "pkg/manager/member/store",
 	},
 	{
 		Name:   "a dead store whose claim has been deleted is never replaced",
-		File:   "pkg/manager/store/lost.go",
+		File:   "pkg/manager/member/store/lost.go",
 		Old:    "if m.Claim == nil || m.IsRetired() || m.BeingReplaced() != 0 ||",
 		New:    "if m.Claim == nil || m.ClaimTerminating() || m.IsRetired() || m.BeingReplaced() != 0 ||",
-		Caught: "TestDecideFailover", Unit: "pkg/manager/store",
+		Caught: "TestDecideFailover", Unit: "pkg/manager/member/store",
 	},
 	{
 		Name:   "a spare that dies while a store is being emptied gets no successor",
-		File:   "pkg/manager/store/spare.go",
+		File:   "pkg/manager/member/store/spare.go",
 		Old:    "if !canAddSpare(c) || len(c.UpStores())",
 		New:    "if spareCount(c) > 0 || len(c.UpStores())",
-		Caught: "TestDecideFailover", Unit: "pkg/manager/store",
+		Caught: "TestDecideFailover", Unit: "pkg/manager/member/store",
 	},
 	{
 		Name:   "an operator whose lease has run out sends what it had in hand",
@@ -203,10 +203,10 @@ var Found = []Bug{
 	},
 	{
 		Name:   "a readiness probe ends a proxy that has no route yet",
-		File:   "pkg/launch/probe/probe.go",
+		File:   "pkg/agent/launcher/probe/probe.go",
 		Old:    "*2\\r\\n$4\\r\\nPING\\r\\n$5\\r\\nready\\r\\n",
 		New:    "*1\\r\\n$4\\r\\nPING\\r\\n",
-		Caught: "TestPing", Unit: "pkg/launch/probe",
+		Caught: "TestPing", Unit: "pkg/agent/launcher/probe",
 	},
 }
 

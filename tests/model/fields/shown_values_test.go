@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/api/resource"
 
-	"github.com/deepfabric/elasticell-operator/pkg/launch"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/tests/model/apiserver"
 )
 
@@ -125,18 +125,18 @@ func shownValue(t *testing.T, s apiserver.State, at, component string) any {
 	return content
 }
 
-func startPlanOf(t *testing.T, s apiserver.State, set string) launch.Plan {
+func startPlanOf(t *testing.T, s apiserver.State, set string) startplan.Plan {
 	t.Helper()
 	env, _ := valueAtPath(map[string]any(s[set]), "spec.template.spec.containers[0].env").([]any)
 	for _, e := range env {
-		if e := e.(map[string]any); e["name"] == launch.PlanVariable {
-			p, err := launch.Decode([]byte(strings.NewReplacer("$$$$", "$$", "$$(", "$(").Replace(e["value"].(string))))
+		if e := e.(map[string]any); e["name"] == startplan.PlanVariable {
+			p, err := startplan.Decode([]byte(strings.NewReplacer("$$$$", "$$", "$$(", "$(").Replace(e["value"].(string))))
 			require.NoError(t, err)
 			return p
 		}
 	}
 	require.Fail(t, "there is no plan in "+set)
-	return launch.Plan{}
+	return startplan.Plan{}
 }
 
 func valueAtPath(v any, path string) any {

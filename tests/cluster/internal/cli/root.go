@@ -16,7 +16,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/cluster"
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/host"
-	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/plan"
+	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/layout"
 )
 
 // app contains what the commands share.
@@ -77,7 +77,7 @@ func stateBase() string {
 }
 
 // resolveCluster determines the name and the folder of the cluster.
-func (a *app) resolveCluster(fallback string) (plan.Dirs, error) {
+func (a *app) resolveCluster(fallback string) (layout.Dirs, error) {
 	if a.name == "" {
 		a.name = fallback
 	}
@@ -89,7 +89,7 @@ func (a *app) resolveCluster(fallback string) (plan.Dirs, error) {
 	if err != nil {
 		return "", fmt.Errorf("find state folder: %w", err)
 	}
-	return plan.Dirs(dir), plan.Dirs(dir).Validate()
+	return layout.Dirs(dir), layout.Dirs(dir).Validate()
 }
 
 // loadCluster loads the cluster that a command is about. If no name is given, it loads the default cluster.
@@ -116,7 +116,7 @@ func (a *app) changeCluster(ctx context.Context, work func(*cluster.Cluster) err
 	})
 }
 
-func (a *app) withClusterLock(ctx context.Context, dirs plan.Dirs, work func() error) error {
+func (a *app) withClusterLock(ctx context.Context, dirs layout.Dirs, work func() error) error {
 	unlock, err := host.Lock(ctx, dirs.LockFile(), func() {
 		fmt.Fprintln(a.progress, "waiting for another command on this cluster to end")
 	})

@@ -16,7 +16,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/cluster"
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/doctor"
-	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/plan"
+	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/layout"
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/programs"
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/render"
 )
@@ -25,7 +25,7 @@ const defaultNodes = 3
 
 // upOptions are the flags of both `up` commands.
 type upOptions struct {
-	options plan.Options
+	options layout.Options
 	extra   []string // --arg
 	prepare prepareOptions
 }

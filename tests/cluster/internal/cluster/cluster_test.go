@@ -18,17 +18,17 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/host"
-	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/plan"
+	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/layout"
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/render"
 )
 
 // newStoppedCluster returns a cluster with a state folder, but without running programs.
 func newStoppedCluster(t *testing.T) *Cluster {
 	t.Helper()
-	dirs := plan.Dirs(t.TempDir())
+	dirs := layout.Dirs(t.TempDir())
 	c := &Cluster{dirs: dirs}
 	require.NoError(t, c.update(func(s *State) {
-		s.Setup = render.Setup{Options: plan.Options{Name: "test", Nodes: 2}, Dirs: dirs, OnHost: true}
+		s.Setup = render.Setup{Options: layout.Options{Name: "test", Nodes: 2}, Dirs: dirs, OnHost: true}
 		for _, n := range s.Setup.Options.RealNodes() {
 			s.Nodes = append(s.Nodes, NodeState{Node: n})
 		}
@@ -51,7 +51,7 @@ func TestStateIsSaved(t *testing.T) {
 }
 
 func TestLoad(t *testing.T) {
-	dirs := plan.Dirs(t.TempDir())
+	dirs := layout.Dirs(t.TempDir())
 	_, err := Load(dirs)
 	require.ErrorIs(t, err, ErrNotFound)
 	require.NoError(t, os.WriteFile(dirs.StateFile(), []byte("{"), 0o600))
@@ -152,7 +152,7 @@ func TestNodeCondition(t *testing.T) {
 }
 
 func TestCheckOwnFolder(t *testing.T) {
-	dirs := plan.Dirs(t.TempDir())
+	dirs := layout.Dirs(t.TempDir())
 	require.NoError(t, checkOwnFolder(dirs), "empty")
 	require.NoError(t, checkOwnFolder(dirs+"/none"), "absent")
 	require.NoError(t, os.WriteFile(filepath.Join(string(dirs), "precious"), nil, 0o600))
@@ -162,7 +162,7 @@ func TestCheckOwnFolder(t *testing.T) {
 }
 
 func TestContainerLeftovers(t *testing.T) {
-	dirs := plan.Dirs(t.TempDir())
+	dirs := layout.Dirs(t.TempDir())
 	socket := filepath.Join(t.TempDir(), "shim")
 	for _, file := range []string{
 		taskDir(dirs, "node-1") + "/c1/address", taskDir(dirs, "node-2") + "/c2/address", socket,

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/kubeapi"
-	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/plan"
+	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/layout"
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/render"
 )
 
@@ -32,7 +32,7 @@ func (c *Cluster) hubNetNS() string {
 	if c.setup().OnHost {
 		return ""
 	}
-	return plan.HubNetNS(c.name())
+	return layout.HubNetNS(c.name())
 }
 
 // startAPI starts etcd and the apiserver, and waits until the apiserver accepts requests.

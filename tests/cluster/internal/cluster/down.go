@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/host"
-	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/plan"
+	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/layout"
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/render"
 )
 
@@ -28,8 +28,8 @@ var ownPrograms = []string{
 
 // Remove removes everything that belongs to a cluster, whatever state it is in. That includes what a killed
 // `up` could not record. found reports whether there was anything.
-func Remove(ctx context.Context, name string, dirs plan.Dirs) (found bool, err error) {
-	namespaces, err := host.NetNSNames(func(netns string) bool { return plan.OwnsNetNS(name, netns) })
+func Remove(ctx context.Context, name string, dirs layout.Dirs) (found bool, err error) {
+	namespaces, err := host.NetNSNames(func(netns string) bool { return layout.OwnsNetNS(name, netns) })
 	if err != nil {
 		return false, err
 	}
@@ -72,7 +72,7 @@ func Remove(ctx context.Context, name string, dirs plan.Dirs) (found bool, err e
 }
 
 // checkOwnFolder protects a folder that was given by mistake and never belonged to a cluster.
-func checkOwnFolder(dirs plan.Dirs) error {
+func checkOwnFolder(dirs layout.Dirs) error {
 	entries, err := os.ReadDir(string(dirs))
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("read state folder: %w", err)
@@ -90,9 +90,9 @@ func checkOwnFolder(dirs plan.Dirs) error {
 }
 
 // nodeOwnership returns how to identify the processes of a node.
-func (c *Cluster) nodeOwnership(n plan.Node) host.Ownership {
+func (c *Cluster) nodeOwnership(n layout.Node) host.Ownership {
 	owned := host.Ownership{
-		NetNS:    []uint64{host.NetNSInode(plan.NodeNetNS(c.name(), n))},
+		NetNS:    []uint64{host.NetNSInode(layout.NodeNetNS(c.name(), n))},
 		StateDir: c.dirs.Node(n),
 		Programs: ownPrograms,
 	}
@@ -132,12 +132,12 @@ func killOwned(owned host.Ownership, containers []string) error {
 
 // taskDir is the folder in which containerd keeps a folder for each running container, named by the
 // container's ID.
-func taskDir(dirs plan.Dirs, node string) string {
+func taskDir(dirs layout.Dirs, node string) string {
 	return filepath.Join(dirs.Nodes(), node, "containerd/state/io.containerd.runtime.v2.task/k8s.io")
 }
 
 // containerIDs lists the containers of a node. node may be a pattern for several nodes.
-func containerIDs(dirs plan.Dirs, node string) []string {
+func containerIDs(dirs layout.Dirs, node string) []string {
 	matches, _ := filepath.Glob(filepath.Join(taskDir(dirs, node), "*")) // the pattern is well-formed
 	for i, match := range matches {
 		matches[i] = filepath.Base(match)
@@ -147,7 +147,7 @@ func containerIDs(dirs plan.Dirs, node string) []string {
 
 // removeShimSockets removes the sockets of the containers' shims. containerd puts them into a folder that all
 // containerds share, under names that only its own files contain.
-func removeShimSockets(dirs plan.Dirs, node string) {
+func removeShimSockets(dirs layout.Dirs, node string) {
 	files, _ := filepath.Glob(filepath.Join(taskDir(dirs, node), "*", "address"))
 	for _, file := range files {
 		address, err := os.ReadFile(file)
@@ -172,7 +172,7 @@ func removeNetworkRecords(ids []string) {
 }
 
 // removeLogLinks removes the links that a kubelet creates in /var/log/containers, wherever its logs are.
-func removeLogLinks(dirs plan.Dirs) {
+func removeLogLinks(dirs layout.Dirs) {
 	links, _ := filepath.Glob("/var/log/containers/*.log")
 	for _, link := range links {
 		if target, err := os.Readlink(link); err == nil && dirs.Contains(target) {

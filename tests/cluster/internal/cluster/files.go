@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/kubeapi"
+	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/layout"
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/pki"
-	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/plan"
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/render"
 )
 
@@ -55,7 +55,7 @@ func (c *Cluster) writeControlPlane() error {
 			return err
 		}
 	}
-	resolv := fmt.Sprintf("search svc.%s %[1]s\nnameserver %s\noptions ndots:5\n", plan.DNSDomain, plan.DNSServiceIP)
+	resolv := fmt.Sprintf("search svc.%s %[1]s\nnameserver %s\noptions ndots:5\n", layout.DNSDomain, layout.DNSServiceIP)
 	return writeFiles(map[string]string{
 		c.dirs.Config("Corefile"):        c.setup().Corefile(),
 		c.dirs.Config("resolv.conf"):     "",     // for pods that use the DNS of their node
@@ -64,7 +64,7 @@ func (c *Cluster) writeControlPlane() error {
 }
 
 // writeNode writes the certificate and files of a node.
-func (c *Cluster) writeNode(n plan.Node) error {
+func (c *Cluster) writeNode(n layout.Node) error {
 	setup := c.setup()
 	for _, dir := range []string{"kubelet", "cni", "tmp"} {
 		if err := os.MkdirAll(c.dirs.Node(n, dir), 0o755); err != nil {

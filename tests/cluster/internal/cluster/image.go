@@ -15,7 +15,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/host"
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/image"
-	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/plan"
+	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/layout"
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/programs"
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/render"
 )
@@ -38,7 +38,7 @@ func (c *Cluster) LoadImages(ctx context.Context, files []string) ([]string, err
 		}
 		names, kept = append(names, archive.Names...), append(kept, copied)
 	}
-	err := c.forEachRunningNode(ctx, func(ctx context.Context, n plan.Node) error {
+	err := c.forEachRunningNode(ctx, func(ctx context.Context, n layout.Node) error {
 		for _, file := range kept {
 			if err := c.importImage(ctx, n, file); err != nil {
 				return err
@@ -69,7 +69,7 @@ func (c *Cluster) keepImage(archive *image.Archive) (string, error) {
 }
 
 // importImage loads a kept archive into a node's containerd.
-func (c *Cluster) importImage(ctx context.Context, n plan.Node, file string) error {
+func (c *Cluster) importImage(ctx context.Context, n layout.Node, file string) error {
 	err := host.Run(ctx, "ctr", "--address="+c.dirs.ContainerdSocket(n), "--namespace=k8s.io", "images", "import",
 		"--snapshotter="+c.setup().Snapshotter, file)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"fmt"
 
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/host"
-	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/plan"
+	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/layout"
 )
 
 // bridge is the network bridge in the hub's namespace that connects all nodes.
@@ -26,7 +26,7 @@ var routerSysctls = map[string]string{
 
 // addHub creates the namespace of the control plane, with the bridge.
 func (c *Cluster) addHub(ctx context.Context) error {
-	hub := plan.HubNetNS(c.name())
+	hub := layout.HubNetNS(c.name())
 	if err := host.AddNetNS(ctx, hub); err != nil {
 		return err
 	}
@@ -35,18 +35,18 @@ func (c *Cluster) addHub(ctx context.Context) error {
 	}
 	return host.RunIPCommands(ctx, hub,
 		"link add "+bridge+" type bridge",
-		fmt.Sprintf("addr add %s/%d dev %s", plan.HubIP, plan.HubPrefixBits, bridge),
+		fmt.Sprintf("addr add %s/%d dev %s", layout.HubIP, layout.HubPrefixBits, bridge),
 		"link set "+bridge+" up",
 		// Any route will do, because kube-proxy replaces the address by that of a pod before the packet
 		// leaves.
-		"route add "+plan.ServicePrefix+" dev "+bridge,
+		"route add "+layout.ServicePrefix+" dev "+bridge,
 	)
 }
 
 // addNodeNetwork creates a node's namespace, connects it to the bridge, and adds routes to the node's pods on
 // all other nodes.
-func (c *Cluster) addNodeNetwork(ctx context.Context, n plan.Node, others []plan.Node) error {
-	hub, netns := plan.HubNetNS(c.name()), plan.NodeNetNS(c.name(), n)
+func (c *Cluster) addNodeNetwork(ctx context.Context, n layout.Node, others []layout.Node) error {
+	hub, netns := layout.HubNetNS(c.name()), layout.NodeNetNS(c.name(), n)
 	if err := host.AddNetNS(ctx, netns); err != nil {
 		return err
 	}
@@ -62,26 +62,26 @@ func (c *Cluster) addNodeNetwork(ctx context.Context, n plan.Node, others []plan
 		return err
 	}
 	lines := []string{
-		fmt.Sprintf("addr add %s/%d dev eth0", n.IP(), plan.HubPrefixBits),
+		fmt.Sprintf("addr add %s/%d dev eth0", n.IP(), layout.HubPrefixBits),
 		"link set eth0 up",
-		"route add default via " + plan.HubIP,
+		"route add default via " + layout.HubIP,
 	}
 	for _, other := range others {
 		lines = append(lines, podRoute(other))
-		if err := host.RunIPCommands(ctx, plan.NodeNetNS(c.name(), other), podRoute(n)); err != nil {
+		if err := host.RunIPCommands(ctx, layout.NodeNetNS(c.name(), other), podRoute(n)); err != nil {
 			return err
 		}
 	}
 	return host.RunIPCommands(ctx, netns, lines...)
 }
 
-func podRoute(n plan.Node) string { return fmt.Sprintf("route add %s via %s", n.PodRange(), n.IP()) }
+func podRoute(n layout.Node) string { return fmt.Sprintf("route add %s via %s", n.PodRange(), n.IP()) }
 
 // setCable connects a node to the bridge or disconnects it. The node keeps its own addresses and routes.
-func (c *Cluster) setCable(ctx context.Context, n plan.Node, in bool) error {
+func (c *Cluster) setCable(ctx context.Context, n layout.Node, in bool) error {
 	state := "down"
 	if in {
 		state = "up"
 	}
-	return host.RunIPCommands(ctx, plan.HubNetNS(c.name()), fmt.Sprintf("link set %s %s", n.HubInterface(), state))
+	return host.RunIPCommands(ctx, layout.HubNetNS(c.name()), fmt.Sprintf("link set %s %s", n.HubInterface(), state))
 }

@@ -17,16 +17,16 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/host"
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/kubeapi"
-	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/plan"
+	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/layout"
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/render"
 )
 
 const containerdTimeout = time.Minute
 
 // startRuntime starts a node's containerd and waits until it answers.
-func (c *Cluster) startRuntime(ctx context.Context, n plan.Node) error {
+func (c *Cluster) startRuntime(ctx context.Context, n layout.Node) error {
 	containerd, err := c.startComponent(launchSpec{
-		name: render.Containerd, node: n.Name, netns: plan.NodeNetNS(c.name(), n),
+		name: render.Containerd, node: n.Name, netns: layout.NodeNetNS(c.name(), n),
 		args: c.setup().ContainerdArgs(n),
 		env:  []string{"TMPDIR=" + c.dirs.Node(n, "tmp")}, // removes its temporary mounts together with the node
 	})
@@ -43,7 +43,7 @@ func (c *Cluster) startRuntime(ctx context.Context, n plan.Node) error {
 }
 
 // startKubelet starts the kubelet and the kube-proxy of a node.
-func (c *Cluster) startKubelet(n plan.Node) error {
+func (c *Cluster) startKubelet(n layout.Node) error {
 	setup := c.setup()
 	if err := c.startOnNode(n, render.Kubelet, setup.KubeletArgs(n)); err != nil {
 		return err
@@ -51,8 +51,8 @@ func (c *Cluster) startKubelet(n plan.Node) error {
 	return c.startOnNode(n, render.KubeProxy, setup.KubeProxyArgs(n.Name))
 }
 
-func (c *Cluster) startOnNode(n plan.Node, name string, args []string) error {
-	_, err := c.startComponent(launchSpec{name: name, node: n.Name, netns: plan.NodeNetNS(c.name(), n), args: args})
+func (c *Cluster) startOnNode(n layout.Node, name string, args []string) error {
+	_, err := c.startComponent(launchSpec{name: name, node: n.Name, netns: layout.NodeNetNS(c.name(), n), args: args})
 	return err
 }
 
@@ -75,7 +75,7 @@ func (c *Cluster) restartDeadKubelets(names []string) error {
 }
 
 // prepareNode starts a node's containerd and loads all images, which the kubelet needs.
-func (c *Cluster) prepareNode(ctx context.Context, n plan.Node) error {
+func (c *Cluster) prepareNode(ctx context.Context, n layout.Node) error {
 	if err := c.startRuntime(ctx, n); err != nil {
 		return err
 	}
@@ -92,20 +92,20 @@ func (c *Cluster) prepareNode(ctx context.Context, n plan.Node) error {
 }
 
 // AddNode adds a node and returns when it is Ready. If zone is empty, the node gets the next zone in turn.
-func (c *Cluster) AddNode(ctx context.Context, zone string) (plan.Node, error) {
+func (c *Cluster) AddNode(ctx context.Context, zone string) (layout.Node, error) {
 	if c.setup().OnHost {
-		return plan.Node{}, errors.New("add node: this is a bare apiserver; fake nodes come with `apiserver up --with kwok --kwok-nodes N`")
+		return layout.Node{}, errors.New("add node: this is a bare apiserver; fake nodes come with `apiserver up --with kwok --kwok-nodes N`")
 	}
 	nodes := c.State().Nodes
 	index := len(nodes) + 1
-	if index > plan.MaxNodes {
-		return plan.Node{}, fmt.Errorf("add node: a cluster has at most %d", plan.MaxNodes)
+	if index > layout.MaxNodes {
+		return layout.Node{}, fmt.Errorf("add node: a cluster has at most %d", layout.MaxNodes)
 	}
 	if zone == "" {
-		zone = plan.Zone(index, c.setup().Options.ZoneCount())
+		zone = layout.Zone(index, c.setup().Options.ZoneCount())
 	}
-	n := plan.NewNode(index, zone)
-	var others []plan.Node
+	n := layout.NewNode(index, zone)
+	var others []layout.Node
 	for _, other := range nodes {
 		others = append(others, other.Node)
 	}
@@ -271,7 +271,7 @@ func (c *Cluster) awaitNodeLease(ctx context.Context, api *kubeapi.Client, name 
 }
 
 // forEachRunningNode calls do for all running nodes at the same time.
-func (c *Cluster) forEachRunningNode(ctx context.Context, do func(context.Context, plan.Node) error) error {
+func (c *Cluster) forEachRunningNode(ctx context.Context, do func(context.Context, layout.Node) error) error {
 	group, ctx := errgroup.WithContext(ctx)
 	for _, n := range c.State().Nodes {
 		if !n.Stopped {

@@ -8,11 +8,11 @@ import (
 	"os"
 
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/host"
-	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/plan"
+	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/layout"
 )
 
 // Dirs returns the folders of the cluster.
-func (c *Cluster) Dirs() plan.Dirs { return c.dirs }
+func (c *Cluster) Dirs() layout.Dirs { return c.dirs }
 
 // RunCommand returns the command line and environment that run a command in the cluster's network. There the
 // command has the cluster's DNS, kubectl on the PATH, and KUBECONFIG set. If node is empty, the command runs
@@ -27,7 +27,7 @@ func (c *Cluster) RunCommand(node string, command []string) (args, env []string,
 		if err != nil {
 			return nil, nil, err
 		}
-		netns = plan.NodeNetNS(c.name(), n.Node)
+		netns = layout.NodeNetNS(c.name(), n.Node)
 	}
 	env = append(os.Environ(), "KUBECONFIG="+c.dirs.Kubeconfig(), "PATH="+c.setup().Bin+":"+os.Getenv("PATH"))
 	// A separate mount namespace replaces resolv.conf for this command alone.

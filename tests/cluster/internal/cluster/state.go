@@ -13,13 +13,13 @@ import (
 	"sync"
 
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/host"
-	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/plan"
+	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/layout"
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/render"
 )
 
 // NodeState is a node and what commands have done to it.
 type NodeState struct {
-	plan.Node
+	layout.Node
 	Stopped bool `json:"stopped"` // by `node stop`
 	Cut     bool `json:"cut"`     // by `node cut`
 }
@@ -46,7 +46,7 @@ type State struct {
 
 // Cluster is a cluster whose state is loaded.
 type Cluster struct {
-	dirs plan.Dirs
+	dirs layout.Dirs
 
 	mu    sync.Mutex // guards state; several nodes start at once
 	state State
@@ -56,7 +56,7 @@ type Cluster struct {
 var ErrNotFound = errors.New("no such cluster")
 
 // Load loads the state that `up` has recorded. If there is none, the error is [ErrNotFound].
-func Load(dirs plan.Dirs) (*Cluster, error) {
+func Load(dirs layout.Dirs) (*Cluster, error) {
 	data, err := os.ReadFile(dirs.StateFile())
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("%w in %s: bring one up with `cell-cluster up`, or say which with --name or --state-dir", ErrNotFound, string(dirs))

@@ -16,7 +16,7 @@ import (
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/dnscheck"
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/host"
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/kubeapi"
-	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/plan"
+	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/layout"
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/render"
 )
 
@@ -179,7 +179,7 @@ func (c *Cluster) upWithNodes(ctx context.Context, setup render.Setup, report *R
 }
 
 // completeCluster turns an apiserver and prepared nodes into a cluster.
-func (c *Cluster) completeCluster(ctx context.Context, api *kubeapi.Client, nodes []plan.Node, report *Report) error {
+func (c *Cluster) completeCluster(ctx context.Context, api *kubeapi.Client, nodes []layout.Node, report *Report) error {
 	err := report.RunPhase("nodes Ready", func() error { return c.startNodes(ctx, api, nodes) })
 	if err != nil {
 		return err
@@ -187,7 +187,7 @@ func (c *Cluster) completeCluster(ctx context.Context, api *kubeapi.Client, node
 	return report.RunPhase("cluster DNS answers everywhere", func() error { return c.awaitDNS(ctx) })
 }
 
-func (c *Cluster) startNodes(ctx context.Context, api *kubeapi.Client, nodes []plan.Node) error {
+func (c *Cluster) startNodes(ctx context.Context, api *kubeapi.Client, nodes []layout.Node) error {
 	var names []string
 	for _, n := range nodes {
 		if err := c.startKubelet(n); err != nil {
@@ -215,7 +215,7 @@ func (c *Cluster) startNodes(ctx context.Context, api *kubeapi.Client, nodes []p
 
 // startHubProxy runs kube-proxy in the hub, so that the apiserver's webhooks and `run` can use Service
 // addresses. kube-proxy has to run on some node, so it claims to run on the first one.
-func (c *Cluster) startHubProxy(nodes []plan.Node) error {
+func (c *Cluster) startHubProxy(nodes []layout.Node) error {
 	if len(nodes) == 0 {
 		return nil
 	}
@@ -229,7 +229,7 @@ func (c *Cluster) startHubProxy(nodes []plan.Node) error {
 	return err
 }
 
-func (c *Cluster) addNetworks(ctx context.Context, nodes []plan.Node) error {
+func (c *Cluster) addNetworks(ctx context.Context, nodes []layout.Node) error {
 	if err := c.addHub(ctx); err != nil {
 		return err
 	}
@@ -247,7 +247,7 @@ func (c *Cluster) awaitDNS(ctx context.Context) error {
 	defer cancel()
 	places := []string{c.hubNetNS()}
 	for _, n := range c.State().Nodes {
-		places = append(places, plan.NodeNetNS(c.name(), n.Node))
+		places = append(places, layout.NodeNetNS(c.name(), n.Node))
 	}
 	if len(places) == 1 {
 		return nil // without nodes there is no kube-proxy
@@ -256,7 +256,7 @@ func (c *Cluster) awaitDNS(ctx context.Context) error {
 	for _, place := range places {
 		group.Go(func() error {
 			return poll(ctx, nil, func(context.Context) error {
-				return dnscheck.Ask(place, plan.DNSServiceIP+":53", "kubernetes.default.svc."+plan.DNSDomain+".", plan.APIServiceIP)
+				return dnscheck.Ask(place, layout.DNSServiceIP+":53", "kubernetes.default.svc."+layout.DNSDomain+".", layout.APIServiceIP)
 			})
 		})
 	}

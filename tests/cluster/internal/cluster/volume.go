@@ -10,11 +10,11 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/host"
 	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/kubeapi"
-	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/plan"
+	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/layout"
 )
 
 // addVolumes creates a node's local volumes, each with a folder and a PersistentVolume.
-func (c *Cluster) addVolumes(ctx context.Context, api *kubeapi.Client, n plan.Node) error {
+func (c *Cluster) addVolumes(ctx context.Context, api *kubeapi.Client, n layout.Node) error {
 	var volumes []kubeapi.PlacedObject
 	for i := 1; i <= c.setup().Options.VolumesPerNode; i++ {
 		name := kubeapi.VolumeName(n.Name, i)

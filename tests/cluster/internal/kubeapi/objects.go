@@ -6,7 +6,7 @@ package kubeapi
 import (
 	"fmt"
 
-	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/plan"
+	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/layout"
 )
 
 // PlacedObject is an object and the path at which it is applied.
@@ -52,7 +52,7 @@ func DNSObjects() []PlacedObject {
 		{"/api/v1/namespaces/" + namespace + "/services/kube-dns", Object{
 			"apiVersion": "v1", "kind": "Service",
 			"metadata": Object{"name": "kube-dns", "namespace": namespace},
-			"spec":     Object{"clusterIP": plan.DNSServiceIP, "ports": ports("targetPort", 53)},
+			"spec":     Object{"clusterIP": layout.DNSServiceIP, "ports": ports("targetPort", 53)},
 		}},
 		{"/apis/discovery.k8s.io/v1/namespaces/" + namespace + "/endpointslices/kube-dns", Object{
 			"apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice",
@@ -61,7 +61,7 @@ func DNSObjects() []PlacedObject {
 				"labels": Object{"kubernetes.io/service-name": "kube-dns"},
 			},
 			"addressType": "IPv4",
-			"endpoints":   []Object{{"addresses": []string{plan.HubIP}, "conditions": Object{"ready": true}}},
+			"endpoints":   []Object{{"addresses": []string{layout.HubIP}, "conditions": Object{"ready": true}}},
 			"ports":       ports("appProtocol", "dns"),
 		}},
 	}
@@ -124,7 +124,7 @@ func FakeNode(index, zones int, tainted bool, annotation, value string) PlacedOb
 				"type":                        "kwok",
 				"kubernetes.io/hostname":      name,
 				"kubernetes.io/os":            "linux",
-				"topology.kubernetes.io/zone": plan.Zone(index, zones),
+				"topology.kubernetes.io/zone": layout.Zone(index, zones),
 			},
 		},
 		"spec":   spec,

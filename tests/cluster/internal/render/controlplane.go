@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/plan"
+	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/layout"
 )
 
 // Names of the certificates and keys in the PKI folder.
@@ -42,7 +42,7 @@ func (s Setup) APIServerArgs() []string {
 	args := []string{
 		"--etcd-servers=" + s.EtcdURL(),
 		fmt.Sprintf("--secure-port=%d", s.Ports.API),
-		"--service-cluster-ip-range=" + plan.ServicePrefix,
+		"--service-cluster-ip-range=" + layout.ServicePrefix,
 		"--authorization-mode=Node,RBAC",
 		"--enable-admission-plugins=NodeRestriction",
 		"--allow-privileged=true",
@@ -50,7 +50,7 @@ func (s Setup) APIServerArgs() []string {
 		"--client-ca-file=" + s.Dirs.Cert(CertCA),
 		"--tls-cert-file=" + s.Dirs.Cert(CertAPIServer),
 		"--tls-private-key-file=" + s.Dirs.Key(CertAPIServer),
-		"--service-account-issuer=https://kubernetes.default.svc." + plan.DNSDomain,
+		"--service-account-issuer=https://kubernetes.default.svc." + layout.DNSDomain,
 		"--service-account-key-file=" + s.Dirs.Cert(KeyServiceAccount),
 		"--service-account-signing-key-file=" + s.Dirs.Key(KeyServiceAccount),
 	}
@@ -59,7 +59,7 @@ func (s Setup) APIServerArgs() []string {
 		// endpoint.
 		args = append(args, "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none")
 	} else {
-		args = append(args, "--bind-address=0.0.0.0", "--advertise-address="+plan.HubIP,
+		args = append(args, "--bind-address=0.0.0.0", "--advertise-address="+layout.HubIP,
 			"--kubelet-certificate-authority="+s.Dirs.Cert(CertCA),
 			"--kubelet-client-certificate="+s.Dirs.Cert(CertKubeletClient),
 			"--kubelet-client-key="+s.Dirs.Key(CertKubeletClient),
@@ -84,7 +84,7 @@ func (s Setup) ControllerManagerArgs() []string {
 		"--root-ca-file=" + s.Dirs.Cert(CertCA),
 		"--cluster-signing-cert-file=" + s.Dirs.Cert(CertCA),
 		"--cluster-signing-key-file=" + s.Dirs.Key(CertCA),
-		"--service-cluster-ip-range=" + plan.ServicePrefix,
+		"--service-cluster-ip-range=" + layout.ServicePrefix,
 		"--flex-volume-plugin-dir=" + s.Dirs.Config("volume-plugins"), // the controller manager creates this folder
 	}
 	return s.args(ControllerManager, append(args, clientRate...)...)
@@ -146,7 +146,7 @@ func (s Setup) Corefile() string {
         rcode NXDOMAIN
     }
 }
-`, plan.HubIP, plan.HubIP, plan.DNSDomain, s.Dirs.Config(CoreDNS+".kubeconfig"))
+`, layout.HubIP, layout.HubIP, layout.DNSDomain, s.Dirs.Config(CoreDNS+".kubeconfig"))
 }
 
 // ForwardArgs returns the command line of our forwarder. self is the path of this program, which only the

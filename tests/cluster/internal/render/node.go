@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"text/template"
 
-	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/plan"
+	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/layout"
 )
 
 func encodeBase64(data []byte) string { return base64.StdEncoding.EncodeToString(data) }
@@ -30,7 +30,7 @@ func toJSON(o object) string {
 
 // KubeletArgs returns the command line of a kubelet, with the settings that do not fit in its configuration
 // file.
-func (s Setup) KubeletArgs(n plan.Node) []string {
+func (s Setup) KubeletArgs(n layout.Node) []string {
 	return s.args(Kubelet,
 		"--config="+s.Dirs.Node(n, "kubelet.json"),
 		"--kubeconfig="+s.Dirs.Node(n, "kubelet.kubeconfig"),
@@ -45,7 +45,7 @@ func (s Setup) KubeletArgs(n plan.Node) []string {
 }
 
 // KubeletConfig returns the configuration of a kubelet. It is tuned for several kubelets on a small machine.
-func (s Setup) KubeletConfig(n plan.Node) string {
+func (s Setup) KubeletConfig(n layout.Node) string {
 	return toJSON(object{
 		"apiVersion":               "kubelet.config.k8s.io/v1beta1",
 		"kind":                     "KubeletConfiguration",
@@ -53,8 +53,8 @@ func (s Setup) KubeletConfig(n plan.Node) string {
 		"containerRuntimeEndpoint": "unix://" + s.Dirs.ContainerdSocket(n),
 		"podLogsDir":               s.Dirs.Node(n, "pod-logs"),
 		"volumePluginDir":          s.Dirs.Node(n, "volume-plugins"),
-		"clusterDNS":               []string{plan.DNSServiceIP},
-		"clusterDomain":            plan.DNSDomain,
+		"clusterDNS":               []string{layout.DNSServiceIP},
+		"clusterDomain":            layout.DNSDomain,
 		"resolvConf":               s.Dirs.Config("resolv.conf"),
 		"tlsCertFile":              s.Dirs.Cert(NodeCert(n)),
 		"tlsPrivateKeyFile":        s.Dirs.Key(NodeCert(n)),
@@ -95,7 +95,7 @@ func (s Setup) KubeletConfig(n plan.Node) string {
 }
 
 // NodeCert returns the name of a node's certificate.
-func NodeCert(n plan.Node) string { return n.Name }
+func NodeCert(n layout.Node) string { return n.Name }
 
 // KubeProxyArgs returns the command line of kube-proxy. where is "hub" or the name of a node.
 func (s Setup) KubeProxyArgs(where string) []string {
@@ -112,7 +112,7 @@ func (s Setup) KubeProxyConfig(nodeName, kubeconfig string) string {
 		"kind":               "KubeProxyConfiguration",
 		"mode":               "nftables",
 		"hostnameOverride":   nodeName,
-		"clusterCIDR":        plan.PodPrefix,
+		"clusterCIDR":        layout.PodPrefix,
 		"detectLocalMode":    "ClusterCIDR",
 		"clientConnection":   object{"kubeconfig": kubeconfig},
 		"healthzBindAddress": "127.0.0.1:10256",
@@ -128,7 +128,7 @@ const PodNetwork = "cell-cluster"
 
 // CNIConfig returns the configuration of a node's pod network. Each pod has its own connection to the node,
 // which routes the traffic. With a bridge, traffic between two pods of a node would bypass the Service rules.
-func (s Setup) CNIConfig(n plan.Node) string {
+func (s Setup) CNIConfig(n layout.Node) string {
 	return toJSON(object{
 		"cniVersion": "1.0.0",
 		"name":       PodNetwork,
@@ -146,7 +146,7 @@ func (s Setup) CNIConfig(n plan.Node) string {
 }
 
 // ContainerdArgs returns the command line of containerd.
-func (s Setup) ContainerdArgs(n plan.Node) []string {
+func (s Setup) ContainerdArgs(n layout.Node) []string {
 	return append([]string{"containerd", "--config=" + s.Dirs.Node(n, "containerd.toml")}, s.Extra[Containerd]...)
 }
 
@@ -181,7 +181,7 @@ disabled_plugins = [
 
 // ContainerdConfig returns the configuration of containerd. containerd 1.6 to 2.x can read version 2 of this
 // format.
-func (s Setup) ContainerdConfig(n plan.Node) string {
+func (s Setup) ContainerdConfig(n layout.Node) string {
 	var b bytes.Buffer
 	err := containerdConfig.Execute(&b, map[string]string{
 		"Root":        s.Dirs.Node(n, "containerd", "root"),

@@ -11,12 +11,12 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/plan"
+	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/layout"
 )
 
 func newTestSetup() Setup {
 	return Setup{
-		Options: plan.Options{Name: "cell", Nodes: 2},
+		Options: layout.Options{Name: "cell", Nodes: 2},
 		Dirs:    "/state", Bin: "/bin", Ports: NetNSPorts(40123), CNIBin: "/cni", Snapshotter: "overlayfs",
 	}
 }
@@ -34,7 +34,7 @@ func parseFlags(args []string) map[string]string {
 func TestAPIServerWithNodes(t *testing.T) {
 	got := parseFlags(newTestSetup().APIServerArgs())
 	assert.Equal(t, "40123", got["--secure-port"])
-	assert.Equal(t, plan.HubIP, got["--advertise-address"], "pods reach it there")
+	assert.Equal(t, layout.HubIP, got["--advertise-address"], "pods reach it there")
 	assert.Equal(t, "InternalIP", got["--kubelet-preferred-address-types"])
 	assert.Equal(t, "Node,RBAC", got["--authorization-mode"])
 	assert.Equal(t, "http://127.0.0.1:2379", got["--etcd-servers"])
@@ -62,7 +62,7 @@ func TestUsersArgumentsComeLast(t *testing.T) {
 }
 
 func TestKubelet(t *testing.T) {
-	n := plan.NewNode(2, "zone-2")
+	n := layout.NewNode(2, "zone-2")
 	args := parseFlags(newTestSetup().KubeletArgs(n))
 	assert.Equal(t, "node-2", args["--hostname-override"])
 	assert.Equal(t, "topology.kubernetes.io/zone=zone-2", args["--node-labels"])
@@ -77,7 +77,7 @@ func TestKubelet(t *testing.T) {
 		"failCgroupV1":                false,
 		"cgroupsPerQOS":               false,
 		"enforceNodeAllocatable":      []any{},
-		"clusterDNS":                  []any{plan.DNSServiceIP},
+		"clusterDNS":                  []any{layout.DNSServiceIP},
 		"imageGCHighThresholdPercent": float64(100),
 		"serializeImagePulls":         false,
 		"configMapAndSecretChangeDetectionStrategy": "Watch",
@@ -86,14 +86,14 @@ func TestKubelet(t *testing.T) {
 	}
 	for key, value := range config {
 		if path, ok := value.(string); ok && strings.HasPrefix(path, "/") {
-			assert.True(t, plan.Dirs("/state").Contains(path), "%s: %s is shared between nodes", key, path)
+			assert.True(t, layout.Dirs("/state").Contains(path), "%s: %s is shared between nodes", key, path)
 		}
 	}
 }
 
 func TestNodesShareNothing(t *testing.T) {
 	s := newTestSetup()
-	a, b := plan.NewNode(1, "zone-1"), plan.NewNode(2, "zone-2")
+	a, b := layout.NewNode(1, "zone-1"), layout.NewNode(2, "zone-2")
 	assert.NotEqual(t, s.ContainerdConfig(a), s.ContainerdConfig(b))
 	assert.NotContains(t, s.ContainerdConfig(a), "node-2")
 	assert.NotContains(t, s.CNIConfig(a), b.PodRange())
@@ -101,7 +101,7 @@ func TestNodesShareNothing(t *testing.T) {
 }
 
 func TestContainerdConfig(t *testing.T) {
-	got := newTestSetup().ContainerdConfig(plan.NewNode(1, "zone-1"))
+	got := newTestSetup().ContainerdConfig(layout.NewNode(1, "zone-1"))
 	for _, line := range []string{
 		`version = 2`,
 		`restrict_oom_score_adj = true`,
@@ -134,7 +134,7 @@ func TestKubeProxyKeepsMachineLimits(t *testing.T) {
 
 func TestCorefile(t *testing.T) {
 	got := newTestSetup().Corefile()
-	assert.Contains(t, got, "bind "+plan.HubIP)
+	assert.Contains(t, got, "bind "+layout.HubIP)
 	assert.Contains(t, got, "kubernetes cluster.local")
 	assert.Contains(t, got, "rcode NXDOMAIN", "names of the outer world do not exist, rather than fail for now")
 	assert.Equal(t, strings.Count(got, "{"), strings.Count(got, "}"))

@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/plan"
+	"github.com/deepfabric/elasticell-operator/tests/cluster/internal/layout"
 )
 
 // Components, with the names that logs, `status` and --arg use.
@@ -51,8 +51,8 @@ func NetNSPorts(api int) Ports {
 
 // Setup contains everything that affects the command lines and files.
 type Setup struct {
-	Options plan.Options        `json:"options"`
-	Dirs    plan.Dirs           `json:"dirs"`
+	Options layout.Options      `json:"options"`
+	Dirs    layout.Dirs         `json:"dirs"`
 	Bin     string              `json:"bin"` // folder of the built programs
 	Ports   Ports               `json:"ports"`
 	OnHost  bool                `json:"onHost"` // a bare apiserver on the machine's loopback, without nodes
@@ -69,13 +69,13 @@ type Setup struct {
 func (s Setup) LocalServer() string { return fmt.Sprintf("https://127.0.0.1:%d", s.Ports.API) }
 
 // NodeServer returns the apiserver's URL for nodes.
-func (s Setup) NodeServer() string { return fmt.Sprintf("https://%s:%d", plan.HubIP, s.Ports.API) }
+func (s Setup) NodeServer() string { return fmt.Sprintf("https://%s:%d", layout.HubIP, s.Ports.API) }
 
 // APIServerHosts returns the names and addresses under which clients reach the apiserver.
 func APIServerHosts() []string {
 	return []string{
-		"127.0.0.1", "localhost", plan.HubIP, plan.APIServiceIP,
-		"kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc." + plan.DNSDomain,
+		"127.0.0.1", "localhost", layout.HubIP, layout.APIServiceIP,
+		"kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc." + layout.DNSDomain,
 	}
 }
 

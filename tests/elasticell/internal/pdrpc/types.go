@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package pdrpc is the protocol that stores and proxies use to talk to PD. It has the form of gRPC, as in
-// upstream, but its own message bodies. The client behaves like upstream's, including its fatal habits.
+// upstream, but its own message bodies. The client behaves like upstream's, including its fatal quirks.
 package pdrpc
 
 import "github.com/deepfabric/elasticell-operator/tests/elasticell/internal/meta"

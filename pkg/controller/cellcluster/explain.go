@@ -1,0 +1,65 @@
+// Copyright 2026 The Cell Operator Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package cellcluster
+
+import (
+	"context"
+	"errors"
+
+	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
+	"github.com/deepfabric/elasticell-operator/pkg/control"
+	"github.com/deepfabric/elasticell-operator/pkg/manager"
+	"github.com/deepfabric/elasticell-operator/pkg/manager/suspension"
+	"github.com/deepfabric/elasticell-operator/pkg/observed"
+)
+
+// Explanation is what a sync of a cluster finds, and what it does to the members.
+type Explanation struct {
+	// Result holds the waits and the problems, most important first. Repairs means that a broken pod restarts before
+	// any operation gets its turn.
+	manager.Result
+	// Operations are those with something to do. Only the first one acts; the others wait for it.
+	Operations []PendingOperation
+	// Status is the status that the sync writes.
+	Status v1alpha1.CellClusterStatus
+}
+
+// PendingOperation is an operation with something to do.
+type PendingOperation struct {
+	// Name is the name in the table of operations.
+	Name string
+	*manager.Step
+	// Unmet are the conditions that do not hold; see manager.Operation.
+	Unmet []string
+}
+
+// Explain returns what the next sync of an observed cluster does, and why. It runs the sync's own code, with controls
+// that write nothing.
+func Explain(ctx context.Context, v *observed.Cluster) (Explanation, error) {
+	var e Explanation
+	var errs []error
+	managers, _ := newManagers(control.DryRun(), defaultLabelDelay)
+	staleOwner := v.ObjectWithStaleOwner()
+	switch {
+	case v.Object.DeletionTimestamp != nil:
+	case staleOwner != "":
+		reportStaleOwner(&e.Result, staleOwner)
+	case suspension.IsDue(v):
+		errs = syncManagers(ctx, v, managers[:1], &e.Result)
+	case standsStill(v, managers, &e.Result):
+	default:
+		errs = syncManagers(ctx, v, managers, &e.Result)
+		if e.Repairs {
+			break
+		}
+		for operation, step := range manager.Pending(v, Operations()) {
+			if len(e.Operations) == 0 {
+				e.AddOperation(operation, step)
+			}
+			e.Operations = append(e.Operations, PendingOperation{operation.Name, step, operation.Unmet(v, step)})
+		}
+	}
+	e.Status = ComputeStatus(v, e.Result, v.Object.Status)
+	return e, errors.Join(errs...)
+}

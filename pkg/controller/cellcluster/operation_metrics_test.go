@@ -1,0 +1,107 @@
+// Copyright 2026 The Cell Operator Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package cellcluster
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
+	ct "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	"github.com/deepfabric/elasticell-operator/pkg/manager"
+	"github.com/deepfabric/elasticell-operator/pkg/naming"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
+)
+
+// fakeOperationMetrics records its calls.
+type fakeOperationMetrics []string
+
+func (h *fakeOperationMetrics) RecordRunning(_ types.NamespacedName, kind string, failed bool, _ time.Time) {
+	*h = append(*h, fmt.Sprintf("%s goes, failed %v", kind, failed))
+}
+func (h *fakeOperationMetrics) RecordDone(types.NamespacedName, time.Time) { *h = append(*h, "rests") }
+func (h *fakeOperationMetrics) RecordAbandoned(types.NamespacedName)       { *h = append(*h, "abandoned") }
+
+func TestRecordOperation(t *testing.T) {
+	conflict := apierrors.NewConflict(schema.GroupResource{Resource: "pods"}, "x", errors.New("newer"))
+	tests := map[string]struct {
+		result manager.Result
+		err    error
+		want   []string
+	}{
+		"nothing goes on":             {manager.Result{}, nil, []string{"rests"}},
+		"an upgrade":                  {resultWithOperation(manager.RollingUpdate), nil, []string{"RollingUpdate goes, failed false"}},
+		"a step that fails":           {resultWithOperation(manager.RollingUpdate), errors.New("refused"), []string{"RollingUpdate goes, failed true"}},
+		"a conflict is no failure":    {resultWithOperation(manager.RollingUpdate), conflict, []string{"RollingUpdate goes, failed false"}},
+		"a repair":                    {manager.Result{Repairs: true}, nil, []string{"Repairing goes, failed false"}},
+		"pods start between steps":    {resultWithWait("WaitingForPods", "2 of 3"), nil, nil},
+		"something is wrong":          {manager.Result{Problems: []manager.Cause{{Reason: "PodFailing"}}}, nil, nil},
+		"a write of a manager failed": {manager.Result{}, errors.New("refused"), nil},
+	}
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			h := &fakeOperationMetrics{}
+			c := &Controller{options: Options{Operations: h}}
+			c.recordOperation(types.NamespacedName{Name: "demo"}, ct.NewFakes().Observe(ct.Cluster("demo"), nil), &test.result, test.err)
+			assert.Equal(t, fmt.Sprint(test.want), fmt.Sprint(*h))
+		})
+	}
+	(&Controller{}).recordOperation(types.NamespacedName{}, nil, &manager.Result{}, nil) // without metrics
+}
+
+// PD has no news while a new cluster waits for pods, so PD is not polled often.
+func TestNeedsPodsFirst(t *testing.T) {
+	fresh := ct.Cluster("demo")
+	pods := func(f *ct.Fakes, component naming.Component, ready, all int32) {
+		for i := range all {
+			how := ct.Running
+			if i < ready {
+				how = ct.Ready
+			}
+			f.Add(ct.Pod(fresh, component, i, how))
+		}
+	}
+	tests := map[string]struct {
+		state      *pdstate.Snapshot
+		pd, stores int32 // number of ready pods, of 3
+		proxies    bool
+		want       bool
+	}{
+		"no PD is ready":                          {nil, 0, 0, false, true},
+		"one PD is ready":                         {nil, 1, 0, false, true},
+		"PDs can elect a leader":                  {nil, 2, 0, false, false},
+		"PDs had a leader, and a quorum is ready": {ct.PDState(fresh, ct.Unreachable), 3, 0, false, false},
+		"the first store is starting":             {ct.PDState(fresh), 3, 0, false, true},
+		"the first store is ready":                {ct.PDState(fresh), 3, 1, false, false},
+		"the others are starting":                 {ct.PDState(fresh, ct.Stores(1)), 3, 1, false, true},
+		"one is ready, and PD does not know it":   {ct.PDState(fresh, ct.Stores(1)), 3, 2, false, false},
+		"all are ready":                           {ct.PDState(fresh, ct.Stores(3)), 3, 3, false, false},
+		"it has come to be, and a store is away":  {ct.PDState(fresh, ct.Stores(3)), 3, 2, true, false},
+	}
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			f := ct.NewFakes()
+			f.ApplyWorkloads(withDefaults(fresh))
+			if !test.proxies {
+				f.Deployments.Remove(f.Deployments.Get(ct.Namespace, "demo-proxy"))
+			}
+			pods(f, naming.PD, test.pd, 3)
+			pods(f, naming.Store, test.stores, 3)
+			assert.Equal(t, test.want, needsPodsFirst(f.Observe(fresh, test.state)))
+		})
+	}
+}
+
+func withDefaults(c *v1alpha1.CellCluster) *v1alpha1.CellCluster {
+	own := c.DeepCopy()
+	v1alpha1.SetDefaults(own)
+	return own
+}

@@ -1,0 +1,188 @@
+// Copyright 2026 The Cell Operator Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package cellcluster
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	clocktesting "k8s.io/utils/clock/testing"
+
+	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
+	ct "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	"github.com/deepfabric/elasticell-operator/pkg/manager"
+)
+
+var cellclusters = schema.GroupResource{Group: "deepfabric.com", Resource: "cellclusters"}
+
+// statusFixture is a status writer with a cluster.
+type statusFixture struct {
+	*statusWriter
+	*ct.Fakes
+	clock  *clocktesting.FakePassiveClock
+	object *v1alpha1.CellCluster
+}
+
+func newStatusFixture(c *v1alpha1.CellCluster) *statusFixture {
+	clock := clocktesting.NewFakePassiveClock(ct.Now())
+	f := ct.SettledFakes(c)
+	return &statusFixture{statusWriter: newStatusWriter(f.Clusters, clock.Now), Fakes: f, clock: clock, object: c}
+}
+
+// write writes the status of a cluster with one wait, and updates the cached object.
+func (d *statusFixture) write(t *testing.T, message string) (time.Duration, bool) {
+	t.Helper()
+	before := d.Clusters.Count(ct.UpdateStatus)
+	v := d.Observe(d.object, ct.PDState(d.object, ct.Stores(3)))
+	var r manager.Result
+	if message != "" {
+		r.AddWait(v1alpha1.ReasonWaitingForPods, "%s", message)
+	}
+	again, err := d.statusWriter.write(t.Context(), v, r, d.object)
+	require.NoError(t, err)
+	wrote := d.Clusters.Count(ct.UpdateStatus) > before
+	if wrote {
+		d.object = d.object.DeepCopy()
+		d.object.Status = d.Clusters.Status(d.object)
+	}
+	return again, wrote
+}
+
+func (d *statusFixture) advanceClock(by time.Duration) { d.clock.SetTime(d.clock.Now().Add(by)) }
+
+// Changes that matter only to people are written at most once per pause, and are never lost.
+func TestStatusWritePause(t *testing.T) {
+	d := newStatusFixture(ct.Cluster("demo", ct.Bootstrapped))
+	_, wrote := d.write(t, "1 of 3")
+	assert.True(t, wrote, "the first at once")
+	again, wrote := d.write(t, "1 of 3")
+	assert.False(t, wrote, "nothing new")
+	assert.Zero(t, again)
+
+	d.advanceClock(400 * time.Millisecond)
+	again, wrote = d.write(t, "2 of 3")
+	assert.False(t, wrote)
+	assert.Positive(t, again, "later")
+	d.advanceClock(again)
+	_, wrote = d.write(t, "2 of 3")
+	assert.True(t, wrote)
+	assert.Equal(t, "2 of 3", d.object.Status.Message)
+}
+
+// Changes that users wait for, or that the operator must remember, are written at once.
+func TestUrgentStatus(t *testing.T) {
+	d := newStatusFixture(ct.Cluster("demo", ct.Bootstrapped))
+	_, _ = d.write(t, "waiting")
+	_, wrote := d.write(t, "")
+	assert.True(t, wrote, "ready")
+	_, wrote = d.write(t, "waiting")
+	assert.True(t, wrote, "not ready any more")
+
+	d = newStatusFixture(ct.Cluster("demo"))
+	again, wrote := d.write(t, "waiting")
+	assert.True(t, wrote)
+	assert.True(t, d.object.Status.Bootstrapped)
+	assert.Equal(t, ct.ClusterID, d.object.Status.ClusterID)
+	assert.Positive(t, again, "the managers wait for this to be recorded")
+
+	for name, test := range map[string]struct {
+		change func(*v1alpha1.CellClusterStatus)
+		urgent bool
+	}{
+		"nothing":          {func(*v1alpha1.CellClusterStatus) {}, false},
+		"bootstrapped":     {func(s *v1alpha1.CellClusterStatus) { s.Bootstrapped = false }, true},
+		"cluster id":       {func(s *v1alpha1.CellClusterStatus) { s.ClusterID = "x" }, true},
+		"message":          {func(s *v1alpha1.CellClusterStatus) { s.Message = "x" }, false},
+		"phase":            {func(s *v1alpha1.CellClusterStatus) { s.Phase = "x" }, false},
+		"ready":            {func(s *v1alpha1.CellClusterStatus) { s.Conditions = nil }, false},
+		"number of stores": {func(s *v1alpha1.CellClusterStatus) { s.Store.ReadyReplicas++ }, false},
+	} {
+		other := d.object.Status.DeepCopy()
+		test.change(other)
+		assert.Equal(t, test.urgent, isUrgent(&d.object.Status, other), name)
+	}
+}
+
+// Each cluster has its own pause, which is forgotten with the cluster.
+func TestStatusPausePerCluster(t *testing.T) {
+	d := newStatusFixture(ct.Cluster("demo", ct.Bootstrapped))
+	_, _ = d.write(t, "1 of 3")
+	k := types.NamespacedName{Namespace: ct.Namespace, Name: "demo"}
+	assert.Positive(t, d.remainingPause(k, v1alpha1.PhaseNormal))
+	assert.Zero(t, d.remainingPause(types.NamespacedName{Namespace: ct.Namespace, Name: "other"}, v1alpha1.PhaseNormal))
+	d.forget(k)
+	assert.Zero(t, d.remainingPause(k, v1alpha1.PhaseNormal))
+}
+
+func TestStatusWriteFailures(t *testing.T) {
+	tests := map[string]struct {
+		err  error
+		told bool
+	}{
+		"a conflict":           {apierrors.NewConflict(cellclusters, "demo", errors.New("x")), true},
+		"another error":        {errors.New("etcd is gone"), true},
+		"the cluster has gone": {apierrors.NewNotFound(cellclusters, "demo"), false},
+	}
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			d := newStatusFixture(ct.Cluster("demo", ct.Bootstrapped))
+			d.Clusters.SetError(ct.UpdateStatus, test.err)
+			v := d.Observe(d.object, ct.PDState(d.object, ct.Stores(3)))
+			_, err := d.statusWriter.write(t.Context(), v, manager.Result{}, d.object)
+			if test.told {
+				assert.ErrorIs(t, err, test.err)
+			} else {
+				assert.NoError(t, err)
+			}
+			d.Clusters.SetError(ct.UpdateStatus, nil)
+			_, wrote := d.write(t, "")
+			assert.True(t, wrote, "a write that failed begins no pause")
+		})
+	}
+}
+
+// Writing a status does not modify the cached object.
+func TestStatusWriteCopiesObject(t *testing.T) {
+	d := newStatusFixture(ct.Cluster("demo", ct.Bootstrapped))
+	before := d.object.DeepCopy()
+	cached := d.object
+	_, _ = d.write(t, "x")
+	assert.Equal(t, before, cached)
+}
+
+func TestReportFailure(t *testing.T) {
+	failure := errors.New("apply Service demo-pd: forbidden")
+	conflict := fmt.Errorf("x: %w", apierrors.NewConflict(cellclusters, "demo", errors.New("y")))
+	explained := manager.Result{Problems: []manager.Cause{{Reason: "NameConflict", Message: "z"}}}
+	tests := map[string]struct {
+		result   manager.Result
+		err      error
+		failures int
+		want     []manager.Cause
+	}{
+		"no failure":        {manager.Result{}, nil, 9, nil},
+		"the first":         {manager.Result{}, failure, 0, nil},
+		"again and again":   {manager.Result{}, failure, toleratedFailures, []manager.Cause{{Reason: v1alpha1.ReasonWriteFailed, Message: "apply Service demo-pd: forbidden"}}},
+		"a conflict":        {manager.Result{}, conflict, 9, nil},
+		"explained already": {explained, failure, 9, explained.Problems},
+	}
+	for name, test := range tests {
+		r := test.result
+		reportFailure(&r, test.err, test.failures)
+		assert.Equal(t, test.want, r.Problems, name)
+	}
+}
+
+func TestFormatIDs(t *testing.T) {
+	assert.Equal(t, "a8d", formatHex(0xa8d))
+	assert.Equal(t, "1001", formatDecimal(1001))
+	assert.Equal(t, "18446744073709551615", formatDecimal(^uint64(0)))
+}

@@ -1,0 +1,86 @@
+// Copyright 2026 The Cell Operator Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package pd_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
+	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
+	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	"github.com/deepfabric/elasticell-operator/pkg/desired"
+	"github.com/deepfabric/elasticell-operator/pkg/manager/member/pd"
+	"github.com/deepfabric/elasticell-operator/pkg/naming"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
+)
+
+func newJoin(t *testing.T, c *v1alpha1.CellCluster, state startplan.ClusterState, ordinals ...int32) startplan.Membership {
+	t.Helper()
+	j := startplan.Membership{State: state}
+	for _, i := range ordinals {
+		j.Members = append(j.Members, desired.PDMember(c, i))
+	}
+	return j
+}
+
+func TestDecideMembership(t *testing.T) {
+	fresh, old := Cluster("demo"), Cluster("demo", Bootstrapped)
+	growing := Cluster("demo", Bootstrapped, pdReplicas(7))
+	tests := map[string]struct {
+		cluster *v1alpha1.CellCluster
+		state   *pdstate.Snapshot
+		want    startplan.Membership
+	}{
+		"a new cluster":                    {fresh, nil, newJoin(t, fresh, startplan.ClusterNew, 0, 1, 2)},
+		"bootstrapped, not yet remembered": {fresh, PDState(fresh, Stores(1)), newJoin(t, fresh, startplan.ClusterNew, 0, 1, 2)},
+		"bootstrapped":                     {old, PDState(old, Stores(3)), newJoin(t, old, startplan.ClusterExisting, 0, 1, 2)},
+		"nothing is known from PD":         {old, nil, newJoin(t, old, startplan.ClusterExisting, 0, 1, 2)},
+		"another PD comes next":            {growing, PDState(old, Stores(3)), newJoin(t, old, startplan.ClusterExisting, 0, 1, 2, 3)},
+	}
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			assert.Equal(t, test.want, pd.DecideMembership(NewFakes().Observe(test.cluster, test.state), 3))
+		})
+	}
+}
+
+// An existing StatefulSet is resized only together with the membership.
+func TestDecideReplicas(t *testing.T) {
+	fresh, old := Cluster("demo"), Cluster("demo", Bootstrapped)
+	set := func(c *v1alpha1.CellCluster, n int32) func(*Fakes) {
+		return func(f *Fakes) {
+			s, err := desired.PDStatefulSet(c, n, LauncherImage)
+			require.NoError(t, err)
+			f.Add(s)
+		}
+	}
+	tests := map[string]struct {
+		cluster *v1alpha1.CellCluster
+		add     func(*Fakes)
+		want    int32
+	}{
+		"a new cluster":                        {fresh, func(*Fakes) {}, 3},
+		"as the set has":                       {old, set(old, 5), 5},
+		"as the set has, before the bootstrap": {fresh, set(fresh, 1), 1},
+		"a set that is gone comes back with its pods": {old, func(f *Fakes) {
+			f.Add(Pod(old, naming.PD, 0), Pod(old, naming.PD, 4))
+		}, 5},
+		"a set that is gone comes back with its claims": {old, func(f *Fakes) {
+			f.Add(Claim(old, naming.PD, 1), Claim(old, naming.PD, 6, Retired))
+		}, 2},
+		"a set that was scaled to nothing before the bootstrap":                  {fresh, set(fresh, 0), 3},
+		"a set that was scaled to nothing before the bootstrap, over old claims": {fresh, func(f *Fakes) { set(fresh, 0)(f); f.Add(Claim(fresh, naming.PD, 4)) }, 5},
+		"a set that is gone with all it had":                                     {old, func(*Fakes) {}, 3},
+	}
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			f := NewFakes()
+			test.add(f)
+			assert.Equal(t, test.want, pd.DecideReplicas(f.Observe(test.cluster, nil)))
+		})
+	}
+}

@@ -1,0 +1,165 @@
+// Copyright 2026 The Cell Operator Authors.
+// SPDX-License-Identifier: Apache-2.0
+
+package store_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
+	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	"github.com/deepfabric/elasticell-operator/pkg/manager"
+	"github.com/deepfabric/elasticell-operator/pkg/naming"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
+)
+
+// storeSpace sets how many bytes a store holds and has free.
+func storeSpace(id, used, free uint64) StateModifier {
+	return SetStore(id, func(s *pdapi.Store) { s.UsedSize, s.Available, s.Capacity, s.CellCount = used, free, 0, 100 })
+}
+
+// storeCells sets the number of cells of a store.
+func storeCells(id uint64, n int) StateModifier {
+	return SetStore(id, func(s *pdapi.Store) { s.CellCount = n })
+}
+
+// storeDisk sets how many GiB a store holds, how large its disk is and how much of the disk is free.
+func storeDisk(id, used, capacity, free uint64) StateModifier {
+	return SetStore(id, func(s *pdapi.Store) {
+		s.UsedSize, s.Available, s.Capacity, s.CellCount = used<<30, free<<30, capacity<<30, 100
+	})
+}
+
+// The next step for the last of 4 stores.
+func TestDecideRemoval(t *testing.T) {
+	cluster := func(n int32) *v1alpha1.CellCluster { return Cluster("demo", Bootstrapped, storeReplicas(n)) }
+	evicting := func(p *corev1.Pod) {
+		Ready(p)
+		p.Annotations[naming.AnnotationEvicting] = Now().Format(time.RFC3339) + " remove"
+	}
+	tests := map[string]struct {
+		want    int32
+		state   []StateModifier
+		retired bool
+		marked  bool // for replacement
+		pod     PodModifier
+		do      manager.Action
+		begun   bool
+		message string // "" for no step
+	}{
+		"as many as are wanted":   {want: 4},
+		"more are wanted":         {want: 5},
+		"its leaders move first":  {want: 3, do: "EvictLeaders", message: "removing store 4 in pod demo-store-3: moving the leaders away"},
+		"two at once go singly":   {want: 2, do: "EvictLeaders", state: []StateModifier{pdMaxReplicas(2)}, message: "removing store 4 in pod demo-store-3"},
+		"not while it is unknown": {want: 3, state: []StateModifier{Unreachable}, message: "waiting to remove 1 of 4 stores: PD does not answer"},
+		"not from bad health":     {want: 3, state: []StateModifier{SetStore(1, NotReporting)}, message: "waiting to remove 1 of 4 stores: store 1 does not report to PD"},
+		"its eviction goes on": {want: 3, pod: evicting, do: "EvictLeaders", message: "moving the leaders away; blocked by: cell 100 has a replica that is being filled",
+			state: []StateModifier{func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) { s.Cells[0].PendingPeers = s.Cells[0].Peers[:1] }}},
+		"a removal below the replicas is refused": {want: 3, pod: evicting, state: []StateModifier{SetStore(1, NotReporting)},
+			message: "cannot remove 1 of 4 stores: only 2 stores would remain up, but cells have 3 replicas; raise spec.store.replicas"},
+		"a removal without space is refused": {want: 3, state: []StateModifier{storeSpace(4, 900<<20, 0), storeSpace(1, 0, 300<<20), storeSpace(2, 0, 300<<20), storeSpace(3, 0, 300<<20)},
+			message: "cannot remove 1 of 4 stores: the other stores have no room below spec.pd.config.storageThreshold for the data of store 4, up to 900 MiB"},
+		"space above PD's threshold does not count": {want: 3, state: []StateModifier{storeDisk(4, 70, 100, 30), storeDisk(1, 70, 100, 30), storeDisk(2, 70, 100, 30), storeDisk(3, 85, 100, 15)},
+			message: "for the data of store 4, up to 70 GiB"},
+		"an empty store needs none, whoever fills its disk": {want: 3, state: []StateModifier{storeDisk(4, 99, 100, 1), storeDisk(1, 99, 100, 1), storeDisk(2, 99, 100, 1), storeDisk(3, 99, 100, 1), storeCells(4, 0)},
+			do: "EvictLeaders", message: "moving the leaders away"},
+		"cells need no more than their capacity": {want: 3, state: []StateModifier{storeDisk(4, 99, 100, 1), storeDisk(1, 99, 100, 1), storeDisk(2, 99, 100, 1), storeDisk(3, 99, 100, 1), storeCells(4, 23)},
+			message: "for the data of store 4, up to 30 GiB"},
+		"space below it does":          {want: 3, state: []StateModifier{storeDisk(4, 20, 100, 80), storeDisk(1, 65, 100, 35), storeDisk(2, 65, 100, 35), storeDisk(3, 85, 100, 15)}, do: "EvictLeaders", message: "moving the leaders away"},
+		"its own space does not count": {want: 3, state: []StateModifier{storeSpace(4, 900<<20, 900<<20), storeSpace(1, 0, 400<<20)}, message: "cannot remove 1 of 4 stores"},
+		"space enough":                 {want: 3, state: []StateModifier{storeSpace(4, 900<<20, 0), storeSpace(1, 0, 2<<30)}, do: "EvictLeaders", message: "moving the leaders away"},
+
+		"Down: its volume is set aside":              {want: 3, state: []StateModifier{SetStore(4, InState(pdapi.Down))}, do: "RetireVolume", begun: true, message: "removing store 4 in pod demo-store-3: retiring its volume"},
+		"Down, and wanted again: it is replaced":     {want: 5, state: []StateModifier{SetStore(4, InState(pdapi.Down))}},
+		"Down and set aside: it is drained":          {want: 3, state: []StateModifier{SetStore(4, InState(pdapi.Down))}, retired: true, do: "Drain", begun: true, message: "PD is moving its cells away, 0 left"},
+		"set aside, and marked for a replacement":    {want: 3, state: []StateModifier{SetStore(4, InState(pdapi.Down))}, retired: true, marked: true, do: "Drain", begun: true, message: "PD is moving its cells away"},
+		"drained, whatever is wanted now":            {want: 4, state: []StateModifier{SetStore(4, InState(pdapi.Down))}, retired: true, do: "Drain", begun: true, message: "PD is moving its cells away"},
+		"drained with no store to spare":             {want: 3, state: []StateModifier{SetStore(4, InState(pdapi.Down)), SetStore(1, NotReporting)}, retired: true, do: "Drain", begun: true, message: "once 3 stores are up; 2 are up now"},
+		"drained with no room, and more are wanted":  {want: 5, state: []StateModifier{SetStore(4, InState(pdapi.Down)), storeSpace(4, 900<<20, 0), storeSpace(1, 0, 9), storeSpace(2, 0, 9), storeSpace(3, 0, 9)}, retired: true, do: "KeepVolume", begun: true, message: "instead of removing it, so that stores can be added: the other stores have no room"},
+		"drained with no room":                       {want: 4, state: []StateModifier{SetStore(4, InState(pdapi.Down)), storeSpace(4, 900<<20, 0), storeSpace(1, 0, 9), storeSpace(2, 0, 9), storeSpace(3, 0, 9)}, retired: true, do: "Drain", begun: true, message: "PD is moving its cells away"},
+		"Up again by a heartbeat under way":          {want: 3, retired: true, do: "EvictLeaders", begun: true, message: "telling PD again to drain it"},
+		"Up again, and not to be removed":            {want: 4, retired: true, do: "EvictLeaders", begun: true, message: "telling PD again to drain it"},
+		"a tombstone's pod goes":                     {want: 3, state: []StateModifier{SetStore(4, InState(pdapi.Tombstone))}, retired: true, do: "RemovePod", begun: true, message: "removing pod demo-store-3, whose store is a tombstone"},
+		"a tombstone's pod goes for a new one":       {want: 5, state: []StateModifier{SetStore(4, InState(pdapi.Tombstone))}, retired: true, do: "RemovePod", begun: true, message: "whose store is a tombstone"},
+		"a tombstone's pod stays while PD is silent": {want: 3, state: []StateModifier{SetStore(4, InState(pdapi.Tombstone)), Unreachable}, retired: true, begun: true, message: "waiting to remove pod demo-store-3: PD does not answer"},
+		"a tombstone that others made":               {want: 3, state: []StateModifier{SetStore(4, InState(pdapi.Tombstone))}, do: "RetireVolume", begun: true, message: "retiring the volume of pod demo-store-3, since store 4 is a tombstone"},
+		"one that PD never knew":                     {want: 3, pod: evicting, state: []StateModifier{unknownToPD(4)}, message: "PD knows no store in pod demo-store-3"},
+		"one that never came up":                     {want: 3, pod: Running, state: []StateModifier{unknownToPD(4)}, do: "RetireVolume", begun: true, message: "since no store has ever started in it"},
+		"one that never came up, PD is unknown":      {want: 3, pod: Running, state: []StateModifier{unknownToPD(4), Unreachable}, message: "waiting to remove 1 of 4 stores: "},
+		"one that is gone":                           {want: 3, pod: Running, state: []StateModifier{notReportingFor(4, time.Hour), removedFromCells(4, 1)}, do: "RetireVolume", begun: true, message: "since store 4 is lost, and PD has moved its replicas to other stores"},
+		"one that is gone, and holds something":      {want: 3, pod: Running, state: []StateModifier{notReportingFor(2, time.Hour)}, message: "waiting to remove 1 of 4 stores: "},
+		"one that is away":                           {want: 3, pod: Running, state: []StateModifier{notReportingFor(4, time.Minute), removedFromCells(4, 1)}, message: "waiting to remove 1 of 4 stores: "},
+	}
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			c := cluster(4)
+			f := SettledFakes(c)
+			if test.retired {
+				claim := Claim(c, naming.Store, 3, Retired)
+				if test.marked {
+					claimAnnotation(naming.AnnotationReplacing, "4")(claim)
+				}
+				f.Add(claim)
+			}
+			if test.pod != nil {
+				f.Add(Pod(c, naming.Store, 3, test.pod))
+			}
+			state := PDState(c, append([]StateModifier{Stores(4)}, test.state...)...)
+			c.Spec.Store.Replicas = test.want
+			if test.want == 2 {
+				c.Spec.PD.Config.MaxReplicas = new(int32(2))
+			}
+			v := f.Observe(c, state)
+			begun, step := decide("DrainStoreAgain FinishStoreRemoval", v), decide("RemoveStore", v)
+			if test.message == "" {
+				assert.Nil(t, begun)
+				assert.Nil(t, step)
+				return
+			}
+			if test.begun {
+				assert.Nil(t, step)
+				step = begun
+			} else {
+				assert.Nil(t, begun)
+			}
+			require.NotNil(t, step)
+			assert.Equal(t, v1alpha1.ReasonScaling, step.Type)
+			assert.Equal(t, "demo-store-3", step.Target())
+			assert.Contains(t, step.Message, test.message)
+			assert.Equal(t, test.do, step.Action)
+		})
+	}
+}
+
+// pdMaxReplicas sets how many replicas PD keeps of each cell.
+func pdMaxReplicas(n int) StateModifier {
+	return func(c *v1alpha1.CellCluster, s *pdstate.Snapshot) { s.System.MaxReplicas = n }
+}
+
+func TestDecideRemovalPreconditions(t *testing.T) {
+	c := Cluster("demo", Bootstrapped, storeReplicas(4))
+	state := PDState(c, Stores(4), SetStore(4, InState(pdapi.Down)))
+	fewer := Cluster("demo", Bootstrapped, storeReplicas(3))
+	fresh := Cluster("demo", storeReplicas(3))
+	assert.Nil(t, decide("DrainStoreAgain FinishStoreRemoval RemoveStore", SettledFakes(c).Observe(fresh, state)), "before the bootstrap")
+	assert.Nil(t, decide("DrainStoreAgain FinishStoreRemoval RemoveStore", NewFakes().Observe(fewer, state)), "without a StatefulSet")
+	unknown := SettledFakes(c).Observe(fewer, nil)
+	assert.Nil(t, decide("DrainStoreAgain FinishStoreRemoval", unknown))
+	step := decide("RemoveStore", unknown)
+	require.NotNil(t, step, "before PD has answered")
+	assert.Empty(t, step.Action)
+}
+
+// unknownToPD removes a store from PD's list.
+func unknownToPD(id uint64) StateModifier {
+	return func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) {
+		s.Stores = slices.DeleteFunc(s.Stores, func(x pdapi.Store) bool { return x.ID == id })
+	}
+}
