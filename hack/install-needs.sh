@@ -14,7 +14,7 @@ needs=( # program:package, for Debian and Ubuntu
 	nft:nftables iptables:iptables conntrack:conntrack ip:iproute2
 	redis-cli:redis-tools redis-server:redis-server
 	chromium:chromium
-	node:nodejs npm:npm haproxy:haproxy nutcracker:nutcracker stunnel:stunnel4
+	node:nodejs npm:npm
 )
 cni_package=containernetworking-plugins
 

@@ -125,6 +125,9 @@ func (c *clusters) stop() {
 	}
 }
 
+// podsPerCluster is the number of pods of a newCluster.
+const podsPerCluster = 8
+
 // newCluster returns a cluster with 3 PDs, 3 stores and 2 proxies.
 func newCluster(name string) *v1alpha1.CellCluster {
 	return &v1alpha1.CellCluster{

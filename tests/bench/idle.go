@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"time"
 
@@ -60,39 +59,20 @@ func measureIdle(ctx context.Context, r *rig) (_ []figure, err error) {
 	return append(figures, edits...), err
 }
 
-// usage is the operator's memory in bytes. file is the part of the resident memory that holds pages of the
-// program's file, which the kernel can drop at any time.
-type usage struct{ rss, file, heap, routines float64 }
-
-func (o *operator) readMemory() (usage, error) {
+// readMemory returns the operator's resident memory in bytes.
+func (o *operator) readMemory() (float64, error) {
 	if err := o.collectGarbage(); err != nil {
-		return usage{}, err
+		return 0, err
 	}
-	m, err := o.metrics()
-	if err != nil {
-		return usage{}, err
-	}
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", o.cmd.Process.Pid))
-	if err != nil {
-		return usage{}, fmt.Errorf("read the operator's memory: %w", err)
-	}
-	var kb float64
-	if _, err := fmt.Sscan(procField(string(status), "RssFile"), &kb); err != nil {
-		return usage{}, fmt.Errorf("read the operator's memory: %w", err)
-	}
-	return usage{m.sum(metricRSS), kb * 1024, m.sum(metricHeap), m.sum(metricRoutines)}, nil
+	return residentBytes(o.cmd.Process.Pid)
 }
 
-func memoryFigures(empty, full usage, count int) []figure {
+func memoryFigures(empty, full float64, count int) []figure {
 	const mega = 1e6
-	rss, heap := (full.rss-empty.rss)/float64(count)/mega, (full.heap-empty.heap)/float64(count)/mega
+	each := (full - empty) / float64(count) / mega
 	return []figure{
-		{"memory of the empty operator (resident)", "≤ 45 MB", fmt.Sprintf("%.1f MB", empty.rss/mega), verdict(empty.rss/mega, 45)},
-		{"… of it pages of the program's file", "", fmt.Sprintf("%.1f MB", empty.file/mega), unbounded},
-		{"… of it heap after a collection", "", fmt.Sprintf("%.1f MB", empty.heap/mega), unbounded},
-		{fmt.Sprintf("memory per cluster, with %d (resident)", count), "≤ 0.3 MB", fmt.Sprintf("%.2f MB", rss), verdict(rss, 0.3)},
-		{"… of it heap after a collection", "", fmt.Sprintf("%.3f MB", heap), unbounded},
-		{"… goroutines per cluster", "", fmt.Sprintf("%.2f", (full.routines-empty.routines)/float64(count)), unbounded},
+		{"memory of the empty operator (resident)", "≤ 45 MB", fmt.Sprintf("%.1f MB", empty/mega), verdict(empty/mega, 45)},
+		{fmt.Sprintf("memory per cluster, with %d (resident)", count), "≤ 0.3 MB", fmt.Sprintf("%.2f MB", each), verdict(each, 0.3)},
 	}
 }
 

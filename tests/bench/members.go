@@ -30,19 +30,20 @@ import (
 // members are the stand-in's programs of one cluster: a PD, three stores and a proxy. Like pods, each
 // has its own network namespace.
 type members struct {
-	dir     string // holds the programs and all data
-	linked  bool   // connected by their launchers, as in a pod; otherwise the programs use each other's real addresses
-	network string // first three numbers of the members' addresses
-	bridge  string
-	env     []string // for all programs
-	running []*exec.Cmd
-	logs    []string
+	dir string // holds the programs and all data
+	// operated adds the launchers and the gateway, as in pods. Otherwise the programs use each other's real addresses.
+	operated bool
+	network  string // first three numbers of the members' addresses
+	bridge   string
+	gateway  *os.Process
+	running  []*exec.Cmd
+	logs     []string
 }
 
-// realPace lets the stand-in's stores look for work as often as those of Elasticell. The environment may override it.
+// realPace lets the stand-in's stores look for work as often as those of Elasticell.
 const realPace = "CELL_POLL_MS=10"
 
-// buildMembers builds the launcher, and the stand-in's programs unless the settings name others.
+// buildMembers builds the launcher and the gateway, and the stand-in's programs unless the settings name others.
 func buildMembers(ctx context.Context, s settings, into string) error {
 	root, err := kube.RepositoryRoot()
 	if err != nil {
@@ -58,10 +59,13 @@ func buildMembers(ctx context.Context, s settings, into string) error {
 			return err
 		}
 	}
-	return kube.BuildProgram(ctx, root, "./cmd/launcher", filepath.Join(into, "cell-launcher"))
+	return errors.Join(
+		kube.BuildProgram(ctx, root, "./cmd/launcher", filepath.Join(into, "cell-launcher")),
+		kube.BuildProgram(ctx, root, "./cmd/gateway", filepath.Join(into, "cell-gateway")),
+	)
 }
 
-// start starts all programs, the proxy last.
+// start starts all programs, the proxy last, and waits until the cluster accepts writes.
 func (m *members) start(ctx context.Context) error {
 	if err := runIP(ctx, "link", "add", m.bridge, "type", "bridge"); err != nil {
 		return err
@@ -75,7 +79,7 @@ func (m *members) start(ctx context.Context) error {
 	c := &v1alpha1.CellCluster{}
 	c.Namespace, c.Name = "bench", m.bridge
 	c.Spec.PD.Replicas, c.Spec.Store.Replicas, c.Spec.Proxy.Replicas = 1, 3, new(int32(1))
-	c.Spec.Proxy.Gateway = &v1alpha1.GatewaySpec{Enabled: new(false)}
+	c.Spec.Proxy.Gateway = &v1alpha1.GatewaySpec{Enabled: &m.operated}
 	c.Spec.PD.Config = &v1alpha1.PDConfig{StorageThreshold: new(int32(99))} // all stores report the disk of this machine
 	v1alpha1.SetDefaults(c)
 	pd, err := desired.PDStatefulSet(c, 1, "launcher")
@@ -107,6 +111,40 @@ func (m *members) start(ctx context.Context) error {
 			return err
 		}
 	}
+	if m.operated {
+		if err := m.startGateway(ctx, proxy.Spec.Template.Spec.Containers[1]); err != nil {
+			return fmt.Errorf("start the gateway: %w", err)
+		}
+	}
+	return m.awaitWrites(ctx)
+}
+
+// startGateway starts the gateway beside the proxy, with the flags and the environment of its container.
+func (m *members) startGateway(ctx context.Context, container corev1.Container) error {
+	proxy := m.running[len(m.running)-1].Process
+	args := []string{"--target=" + strconv.Itoa(proxy.Pid), "--net", filepath.Join(m.dir, "cell-gateway")}
+	cmd := exec.CommandContext(ctx, "nsenter", append(args, container.Args...)...)
+	for _, e := range container.Env {
+		cmd.Env = append(cmd.Env, e.Name+"="+e.Value)
+	}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	err := m.run(cmd, filepath.Join(m.dir, "gateway.log"))
+	m.gateway = cmd.Process
+	return err
+}
+
+// run starts a command that writes to a log.
+func (m *members) run(cmd *exec.Cmd, logPath string) error {
+	log, err := os.Create(logPath)
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	cmd.Stdout, cmd.Stderr = log, log
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	m.running, m.logs = append(m.running, cmd), append(m.logs, logPath)
 	return nil
 }
 
@@ -145,38 +183,32 @@ func (m *members) startMember(ctx context.Context, name, address string, plan st
 		return err
 	}
 	moves := []string{"/usr/local/bin", m.dir, naming.StateDir, home, naming.ConfigDir, home}
-	if !m.linked {
+	if !m.operated {
 		moves = append(moves, naming.PDLeaderAddress, m.address(0)+":"+strconv.Itoa(naming.PDRPCPort))
 	}
 	if plan, err = startplan.Decode([]byte(strings.NewReplacer(moves...).Replace(text))); err != nil {
 		return err
 	}
 	command := m.directCommand
-	if m.linked {
+	if m.operated {
 		command = m.launcherCommand
 	}
 	program, env, err := command(name, address, home, plan)
 	if err != nil {
 		return err
 	}
-	log, err := os.Create(filepath.Join(home, "log"))
-	if err != nil {
-		return err
-	}
-	defer log.Close()
 	// The veth pair with eth0 is created below, once the network namespace exists.
 	const enter = `ip link set lo up
 until ip addr add "$0/24" dev eth0 2>/dev/null; do sleep 0.05; done
 ip link set eth0 up && exec "$@"`
 	cmd := exec.CommandContext(ctx, "sh", append([]string{"-c", enter, address}, program...)...)
-	cmd.Env, cmd.Stdout, cmd.Stderr = slices.Concat([]string{realPace}, os.Environ(), m.env, env), log, log
+	cmd.Env = slices.Concat(os.Environ(), []string{realPace}, env)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGTERM}
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = 20 * time.Second
-	if err := cmd.Start(); err != nil {
+	if err := m.run(cmd, filepath.Join(home, "log")); err != nil {
 		return err
 	}
-	m.running, m.logs = append(m.running, cmd), append(m.logs, log.Name())
 	end := m.bridge + strconv.Itoa(len(m.running))
 	if err := runIP(ctx, "link", "add", end, "type", "veth", "peer", "name", "eth0", "netns", strconv.Itoa(cmd.Process.Pid)); err != nil {
 		return err

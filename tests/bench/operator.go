@@ -21,6 +21,8 @@ import (
 	"github.com/prometheus/common/model"
 )
 
+const launcherImage = "cell-operator:bench"
+
 // operator is a process of the operator.
 type operator struct {
 	cmd         *exec.Cmd
@@ -48,7 +50,7 @@ func (r *rig) startOperator(ctx context.Context, kubeconfig string) (*operator, 
 	}
 	defer log.Close()
 	o.cmd = exec.Command(r.settings.operator, "--kubeconfig="+kubeconfig, "--leader-elect=false",
-		"--launcher-image=cell-operator:bench", "--http-addr="+o.http, "--pprof-addr="+o.pprof)
+		"--launcher-image="+launcherImage, "--http-addr="+o.http, "--pprof-addr="+o.pprof)
 	o.cmd.Stdout, o.cmd.Stderr = log, log
 	o.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := o.cmd.Start(); err != nil {
@@ -172,10 +174,7 @@ const (
 	metricRequests = "cell_operator_api_requests_total"
 	metricPD       = "cell_operator_pd_request_duration_seconds"
 	metricCPU      = "process_cpu_seconds_total"
-	metricRSS      = "process_resident_memory_bytes"
-	metricHeap     = "go_memstats_heap_alloc_bytes"
 	metricQueue    = "workqueue_depth"
-	metricRoutines = "go_goroutines"
 )
 
 // collectGarbage forces a garbage collection in the operator.

@@ -21,16 +21,14 @@ type scenario struct {
 }
 
 var scenarios = []scenario{
+	{"clients", measureClients},
 	{"requests", withRig(measureCreationRequests)},
 	{"few", withRig(fewAtOnce)},
-	{"fifty", withRig(fiftyAtOnce)},
-	{"hundreds", withRig(hundredsAtOnce)},
+	{"fifty", compareWithFloor(50)},
+	{"hundreds", compareWithFloor(200)},
+	{"restart", withRig(measureRestart)},
 	{"idle", withRig(measureIdle)},
 	{"scheduler", measureScheduling},
-	{"link", measureLink},
-	{"gateway", measureGateway},
-	{"pipelines", measurePipelines},
-	{"thousand", withRig(thousandAtOnce)}, // last, since it takes as long as all others
 }
 
 func scenarioNames() []string {
@@ -86,26 +84,11 @@ func measureCreationRequests(ctx context.Context, r *rig) (_ []figure, err error
 		{"… of them reads", "0", fmt.Sprintf("%.1f", each(isRead)), verdict(each(isRead), 0)},
 		{"… writes of the status", "≤ 5", fmt.Sprintf("%.1f", each(resourceIs("cellclusters/status"))), verdict(each(resourceIs("cellclusters/status")), 5)},
 		{"… events", "≤ 6", fmt.Sprintf("%.1f", each(resourceIs("events"))), verdict(each(resourceIs("events")), 6)},
-		{"… by verb", "", byVerb(counts, count), unbounded},
 	}, nil
 }
 
 func resourceIs(name string) func(kube.Request) bool {
 	return func(q kube.Request) bool { return q.Resource == name }
-}
-
-func byVerb(counts map[kube.Request]int, clusters int) string {
-	sums := map[string]int{}
-	for q, n := range counts {
-		sums[q.Verb] += n
-	}
-	text := ""
-	for _, verb := range []string{"patch", "update", "create", "delete", "get", "list"} {
-		if sums[verb] > 0 {
-			text += fmt.Sprintf("%s %.1f, ", verb, float64(sums[verb])/float64(clusters))
-		}
-	}
-	return text[:max(len(text)-2, 0)]
 }
 
 // awaitRest waits until the operator has nothing left to write. It writes the IDs of pods and claims last,
@@ -152,22 +135,6 @@ func fewAtOnce(ctx context.Context, r *rig) ([]figure, error) {
 	}, nil
 }
 
-// fiftyAtOnce creates 50 clusters at once and then restarts the operator.
-func fiftyAtOnce(ctx context.Context, r *rig) ([]figure, error) {
-	took, o, err := r.createMany(ctx, 50)
-	if err != nil {
-		return nil, err
-	}
-	if err := errors.Join(o.awaitRest(ctx), o.stop()); err != nil {
-		return nil, err
-	}
-	again, err := r.measureRestart(ctx, 50)
-	if err != nil {
-		return nil, err
-	}
-	return append([]figure{{"50 clusters created at once", "≤ 12 s", formatSeconds(took), verdict(took.Seconds(), 12)}}, again...), nil
-}
-
 // createMany creates clusters at once with a fresh operator, and returns the running operator.
 func (r *rig) createMany(ctx context.Context, count int) (time.Duration, *operator, error) {
 	o, err := r.startOperator(ctx, r.plane.Kubeconfig)
@@ -196,10 +163,17 @@ func (r *rig) createMany(ctx context.Context, count int) (time.Duration, *operat
 
 // measureRestart restarts the operator over idle clusters twice: once to measure the time, and
 // once through the counting proxy.
-func (r *rig) measureRestart(ctx context.Context, count int) ([]figure, error) {
-	began := time.Now()
-	o, err := r.startOperator(ctx, r.plane.Kubeconfig)
+func measureRestart(ctx context.Context, r *rig) ([]figure, error) {
+	const count = 50
+	_, o, err := r.createMany(ctx, count)
 	if err != nil {
+		return nil, err
+	}
+	if err := errors.Join(o.awaitRest(ctx), o.stop()); err != nil {
+		return nil, err
+	}
+	began := time.Now()
+	if o, err = r.startOperator(ctx, r.plane.Kubeconfig); err != nil {
 		return nil, err
 	}
 	err = o.awaitSynced(ctx, count)
@@ -224,7 +198,6 @@ func (r *rig) measureRestart(ctx context.Context, count int) ([]figure, error) {
 	return []figure{
 		{fmt.Sprintf("restart with %d clusters: all synced again", count), "≤ 1 s", formatSeconds(took), verdict(took.Seconds(), 1)},
 		{"… requests other than LIST and WATCH", "0", fmt.Sprint(other), verdict(float64(other), 0)},
-		{"… LIST and WATCH", "", fmt.Sprint(kube.SumCounts(counts, nil) - other), unbounded},
 	}, nil
 }
 
@@ -250,25 +223,6 @@ func (m metrics) countPDRequests(name string) float64 {
 		}
 	}
 	return total
-}
-
-func hundredsAtOnce(ctx context.Context, r *rig) ([]figure, error) {
-	took, o, err := r.createMany(ctx, 200)
-	if err != nil {
-		return nil, err
-	}
-	return []figure{{"200 clusters created at once", "linear", formatSeconds(took), unbounded}}, o.stop()
-}
-
-func thousandAtOnce(ctx context.Context, r *rig) ([]figure, error) {
-	if r.settings.short {
-		return nil, nil
-	}
-	took, o, err := r.createMany(ctx, 1000)
-	if err != nil {
-		return nil, err
-	}
-	return []figure{{"1,000 clusters created at once", "no cliff", formatSeconds(took), unbounded}}, o.stop()
 }
 
 func formatSeconds(d time.Duration) string { return fmt.Sprintf("%.1f s", d.Seconds()) }

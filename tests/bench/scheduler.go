@@ -37,32 +37,28 @@ type schedulingRig struct {
 	nodes   int
 }
 
-// measureScheduling measures the extender, and kube-scheduler without and with it, with
-// an increasing number of nodes.
+// measureScheduling measures the extender, and kube-scheduler without and with it.
 func measureScheduling(ctx context.Context, s settings) (figures []figure, err error) {
 	r, err := newSchedulingRig(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, r.close()) }()
-	for _, nodes := range []int{100, 1000, 5000} {
-		if s.short && nodes > 1000 {
-			break
-		}
-		if err := r.addNodes(ctx, nodes); err != nil {
-			return nil, err
-		}
-		latency, err := r.measureLatency(ctx)
-		if err != nil {
-			return nil, err
-		}
-		rate, err := r.compareRates(ctx)
-		if err != nil {
-			return nil, err
-		}
-		figures = append(append(figures, latency...), rate)
+	nodes := 5000
+	if s.short {
+		nodes = 1000
 	}
-	return figures, nil
+	if err := r.addNodes(ctx, nodes); err != nil {
+		return nil, err
+	}
+	if figures, err = r.measureLatency(ctx); err != nil {
+		return nil, err
+	}
+	rate, err := r.compareRates(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return append(figures, rate), nil
 }
 
 func newSchedulingRig(ctx context.Context) (_ *schedulingRig, err error) {

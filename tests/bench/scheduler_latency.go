@@ -13,8 +13,6 @@ import (
 	"net/http"
 	"os"
 	"runtime/debug"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -62,10 +60,6 @@ func (r *schedulingRig) measureLatency(ctx context.Context) (_ []figure, err err
 		}
 	}
 	r.proxy.Reset()
-	cpu, err := extenderMetric(ctx, s, "process_cpu_seconds_total")
-	if err != nil {
-		return nil, err
-	}
 	times := map[string][]time.Duration{}
 	ask := func(verb string, pod *corev1.Pod, nodes []string) error {
 		took, err := askExtender(ctx, s.URL+"/"+verb, pod, nodes)
@@ -93,25 +87,14 @@ func (r *schedulingRig) measureLatency(ctx context.Context) (_ []figure, err err
 	var out []figure
 	for _, verb := range []string{"filter", "prioritize"} {
 		median, p99 := medianAndP99(times[verb])
-		f := figure{fmt.Sprintf("extender: %s of %d nodes, median and 99th percentile", verb, r.nodes), "", fmt.Sprintf("%.1f ms, %.1f ms", median, p99), unbounded}
-		if r.nodes == 5000 {
-			f.budget, f.verdict = "p99 ≤ 5 ms", verdict(p99, 5)
-		}
-		out = append(out, f)
+		out = append(out, figure{
+			measure: fmt.Sprintf("extender: %s of %d nodes, median and 99th percentile", verb, r.nodes),
+			budget:  "≤ 5 ms",
+			value:   fmt.Sprintf("%.1f ms, %.1f ms", median, p99),
+			verdict: verdict(p99, 5),
+		})
 	}
-	memory, err := extenderMetric(ctx, s, "process_resident_memory_bytes")
-	if err != nil {
-		return nil, err
-	}
-	after, err := extenderMetric(ctx, s, "process_cpu_seconds_total")
-	if err != nil {
-		return nil, err
-	}
-	questions := len(times["filter"]) + len(times["prioritize"])
-	return append(out,
-		figure{"… CPU of an answer, on average", "", fmt.Sprintf("%.1f ms", (after-cpu)*1000/float64(questions)), unbounded},
-		figure{"… memory (resident)", "", fmt.Sprintf("%.0f MB", memory/1e6), unbounded},
-		figure{fmt.Sprintf("… API requests of %d questions", questions), "0", fmt.Sprint(requests), verdict(float64(requests), 0)}), nil
+	return append(out, figure{"… its API requests", "0", fmt.Sprint(requests), verdict(float64(requests), 0)}), nil
 }
 
 // askExtender sends one request. It returns the time from the first byte sent to the last byte received.
@@ -140,29 +123,6 @@ func askExtender(ctx context.Context, url string, pod *corev1.Pod, nodes []strin
 		return 0, fmt.Errorf("ask the extender: %w", err)
 	}
 	return took, nil
-}
-
-// extenderMetric reads one of the extender's own metrics.
-func extenderMetric(ctx context.Context, s *schedule.Scheduler, name string) (float64, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.HealthURL+"/metrics", nil)
-	if err != nil {
-		return 0, fmt.Errorf("read the extender's metrics: %w", err)
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return 0, fmt.Errorf("read the extender's metrics: %w", err)
-	}
-	defer response.Body.Close()
-	text, err := io.ReadAll(response.Body)
-	if err != nil {
-		return 0, fmt.Errorf("read the extender's metrics: %w", err)
-	}
-	for line := range strings.Lines(string(text)) {
-		if value, found := strings.CutPrefix(line, name+" "); found {
-			return strconv.ParseFloat(strings.TrimSpace(value), 64)
-		}
-	}
-	return 0, fmt.Errorf("read the extender's metrics: %s is not among them", name)
 }
 
 // compareRates lets kube-scheduler place the same clusters without and with the extender.

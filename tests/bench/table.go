@@ -31,36 +31,12 @@ func verdict(value, budget float64) string {
 	return missed
 }
 
-// tidbOperatorFigures are the corresponding figures of tidb-operator 1.6 on a machine of this size, with
-// 3 PDs, 3 TiKVs and 2 TiDBs per cluster.
-var tidbOperatorFigures = map[string]string{
-	"API requests of a no-op sync":                     "9 (77 ms)",
-	"calls to PD per settled cluster per minute":       "20",
-	"API requests from creation to Ready, per cluster": "101-121",
-	"… events":                                                  "~22",
-	"1 cluster created (median of 5)":                           "9-14 s",
-	"10 clusters created at once":                               "78 s",
-	"50 clusters created at once":                               "32-35 s",
-	"restart with 50 clusters: all synced again":                "1.7 s, 511 requests",
-	"memory of the empty operator (resident)":                   "89 MB",
-	"memory per cluster, with 500 (resident)":                   "1.9 MB",
-	"edit → StatefulSet write, 500 idle clusters and a dead PD": "a dead PD holds a worker for 5 s",
-}
-
-func tidbOperatorFigure(measure string) string {
-	if text := tidbOperatorFigures[measure]; text != "" {
-		return text
-	}
-	before, _, _ := strings.Cut(measure, ", 99th")
-	return tidbOperatorFigures[before]
-}
-
 // formatTable formats the figures as a Markdown table.
 func formatTable(figures []figure) string {
 	var b strings.Builder
-	b.WriteString("| measure | tidb-operator 1.6 | budget | measured | |\n|---|---|---|---|---|\n")
+	b.WriteString("| measure | budget | measured | |\n|---|---|---|---|\n")
 	for _, f := range figures {
-		fmt.Fprintf(&b, "| %s | %s | %s | %s | %s |\n", f.measure, tidbOperatorFigure(f.measure), f.budget, f.value, f.verdict)
+		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", f.measure, f.budget, f.value, f.verdict)
 	}
 	return b.String()
 }

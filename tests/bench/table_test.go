@@ -11,21 +11,17 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"github.com/deepfabric/elasticell-operator/tests/internal/kube"
 )
 
 func TestTable(t *testing.T) {
 	out := formatTable([]figure{
 		{"1 cluster created (median of 5)", "≤ 3 s", "1.0 s", met},
-		{"edit → StatefulSet write, 500 idle clusters and a dead PD, 99th percentile of 100", "≤ 200 ms", "20 ms", met},
 		{"… median", "", "5 ms", unbounded},
 	})
-	assert.Equal(t, `| measure | tidb-operator 1.6 | budget | measured | |
-|---|---|---|---|---|
-| 1 cluster created (median of 5) | 9-14 s | ≤ 3 s | 1.0 s | met |
-| edit → StatefulSet write, 500 idle clusters and a dead PD, 99th percentile of 100 | a dead PD holds a worker for 5 s | ≤ 200 ms | 20 ms | met |
-| … median |  |  | 5 ms |  |
+	assert.Equal(t, `| measure | budget | measured | |
+|---|---|---|---|
+| 1 cluster created (median of 5) | ≤ 3 s | 1.0 s | met |
+| … median |  | 5 ms |  |
 `, out)
 }
 
@@ -65,12 +61,6 @@ func TestReplaceBetween(t *testing.T) {
 		_, err := replaceBetween([]byte(text), "new\n")
 		assert.Error(t, err, text)
 	}
-}
-
-func TestByVerb(t *testing.T) {
-	counts := map[kube.Request]int{{Verb: "patch", Resource: "services"}: 8, {Verb: "patch", Resource: "pods"}: 6, {Verb: "create", Resource: "events"}: 1}
-	assert.Equal(t, "patch 7.0, create 0.5", byVerb(counts, 2))
-	assert.Empty(t, byVerb(nil, 2))
 }
 
 const histogram = `# TYPE h histogram

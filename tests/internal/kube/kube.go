@@ -47,7 +47,7 @@ type ControlPlane struct {
 }
 
 // Controllers that tests do not need. The node controllers are off unless KWOK runs, as nothing sends the
-// nodes' heartbeats. The volume binder is off unless volumes are requested, as package play binds the claims.
+// nodes' heartbeats. The volume binder is off unless volumes are requested, as package simnodes binds the claims.
 const (
 	baseControllers        = "*,-ttl-controller,-node-ipam-controller,-persistentvolume-attach-detach-controller"
 	withoutNodeControllers = ",-node-lifecycle-controller,-taint-eviction-controller"

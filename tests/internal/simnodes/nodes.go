@@ -7,12 +7,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/informers"
@@ -23,9 +26,8 @@ import (
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/util/workqueue"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
+	"github.com/deepfabric/elasticell-operator/pkg/observed"
 	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
 )
 
@@ -206,3 +208,9 @@ func (n *Nodes) addNode(ctx context.Context, i int) error {
 }
 
 func nodeName(i int) string { return fmt.Sprintf("node-%d", i) }
+
+// CountReadyPods returns how many pods Kubernetes shows as ready.
+func (n *Nodes) CountReadyPods() int {
+	pods, _ := n.pods.List(labels.Everything()) // listers of a cache do not fail
+	return len(slices.DeleteFunc(pods, func(p *corev1.Pod) bool { return !observed.IsPodReady(p) }))
+}
