@@ -56,7 +56,6 @@ func (o *options) addFlags(f *flag.FlagSet) {
 	c := &o.config
 	f.StringVar(&o.listen, "listen", ":6379", "address for clients; empty for none")
 	f.StringVar(&c.Upstream, "upstream", c.Upstream, "address of Elasticell's proxy")
-	f.BoolVar(&c.UpstreamIsRedis, "upstream-is-redis", false, "the upstream is Redis, which answers in order and receives requests unchanged")
 	f.StringVar(&o.listenTLS, "tls-listen", "", "address for clients that speak TLS; empty for none")
 	f.StringVar(&o.cert, "tls-cert", "", "PEM file with the certificate for TLS; reloaded when it changes, like all files")
 	f.StringVar(&o.key, "tls-key", "", "PEM file with the key of the certificate")

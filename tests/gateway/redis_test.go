@@ -125,23 +125,19 @@ func parseRequests(text string) (all [][][]string) {
 
 func TestRepliesMatchRedis(t *testing.T) {
 	redis := startRedis(t)
-	for name, addr := range map[string]string{
-		"elasticell": startGateway(t, func(c *gateway.Config) { c.Upstream = startFakeElasticell(t, redis) }),
-		"redis":      startGateway(t, func(c *gateway.Config) { c.Upstream, c.UpstreamIsRedis = redis, true }),
-	} {
-		for _, protocol := range []string{"2", "3"} {
-			t.Run(name+"/RESP"+protocol, func(t *testing.T) {
-				for _, requests := range parseRequests(sameAsRedis) {
-					// The answer to a request must not depend on whether other requests wait behind it.
-					want := collectReplies(t, redis, redis, protocol, requests, false)
-					for _, pipeline := range []bool{false, true} {
-						for i, got := range collectReplies(t, redis, addr, protocol, requests, pipeline) {
-							assert.Equal(t, want[i], got, "request %d of %q, pipeline %t", i+1, requests, pipeline)
-						}
+	addr := startGateway(t, func(c *gateway.Config) { c.Upstream = startFakeElasticell(t, redis) })
+	for _, protocol := range []string{"2", "3"} {
+		t.Run("RESP"+protocol, func(t *testing.T) {
+			for _, requests := range parseRequests(sameAsRedis) {
+				// The answer to a request must not depend on whether other requests wait behind it.
+				want := collectReplies(t, redis, redis, protocol, requests, false)
+				for _, pipeline := range []bool{false, true} {
+					for i, got := range collectReplies(t, redis, addr, protocol, requests, pipeline) {
+						assert.Equal(t, want[i], got, "request %d of %q, pipeline %t", i+1, requests, pipeline)
 					}
 				}
-			})
-		}
+			}
+		})
 	}
 }
 

@@ -20,20 +20,9 @@ type part struct {
 }
 
 // exchangeParts gets a reply for each part. Elasticell's proxy answers in any order, so each part gets a
-// connection of its own, and up to MaxPipeline parts run in parallel. Redis answers in order and gets all parts on one
-// connection.
+// connection of its own, and up to MaxPipeline parts run in parallel.
 func (s *session) exchangeParts(parts []part) {
 	deadline := time.Now().Add(s.g.Timeout)
-	if s.g.UpstreamIsRedis && len(parts) > 1 {
-		s.exchangePipelined(parts, deadline)
-		return
-	}
-	if s.g.UpstreamIsRedis && len(parts) == 1 && s.canBatch(&parts[0]) {
-		s.g.batcher.read(s, &parts[0], deadline)
-		s.retryPart(&parts[0], deadline)
-		s.readsLargeValues = len(parts[0].reply) > maxBatchedSize
-		return
-	}
 	got := 0
 	for i := range parts {
 		p := &parts[i]
@@ -46,7 +35,7 @@ func (s *session) exchangeParts(parts []part) {
 			var err error
 			p.conn, err = s.g.pool.get(got == i, deadline)
 			if err == nil {
-				if err = p.conn.sendRequests(p.request, deadline); err != nil {
+				if err = p.conn.sendRequest(p.request, deadline); err != nil {
 					s.handleFailure(p, err)
 				}
 				break
@@ -67,10 +56,6 @@ func (s *session) exchangeParts(parts []part) {
 	}
 }
 
-func (s *session) canBatch(p *part) bool {
-	return p.access == reads && len(p.request) <= maxBatchedSize && !s.readsLargeValues
-}
-
 // receiveReply reads the reply to a part. If the part has to be sent again, it remains without a reply.
 func (s *session) receiveReply(p *part, deadline time.Time) {
 	if p.conn == nil {
@@ -81,13 +66,13 @@ func (s *session) receiveReply(p *part, deadline time.Time) {
 	}
 	from := len(s.replies)
 	var err error
-	s.replies, s.ends, err = p.conn.receiveReplies(s.replies, s.ends[:0], 1, s.reserveForReplies)
-	if len(s.ends) == 0 {
+	s.replies, err = p.conn.receiveReply(s.replies, s.reserveForReplies)
+	if len(s.replies) == from {
 		s.handleFailure(p, err)
 		return
 	}
 	p.reply = s.replies[from:len(s.replies):len(s.replies)]
-	if err != nil || isError(p.reply) && !s.g.UpstreamIsRedis {
+	if err != nil || isError(p.reply) {
 		// Elasticell answers some requests with several errors. More of them may be on their way.
 		s.g.pool.discard(p.conn, false)
 	} else {
@@ -96,16 +81,12 @@ func (s *session) receiveReply(p *part, deadline time.Time) {
 	p.conn = nil
 }
 
-// handleFailure closes the connection of a part that got no reply.
+// handleFailure closes the connection of a part that got no reply. It sets an error as the reply, unless the part may
+// be sent again.
 func (s *session) handleFailure(p *part, err error) {
 	received := p.conn.mayHaveReceived()
 	s.g.pool.discard(p.conn, isConnectionLost(err))
 	p.conn = nil
-	s.settleFailure(p, received, err)
-}
-
-// settleFailure sets an error as the reply to a failed part, unless the part may be sent again.
-func (s *session) settleFailure(p *part, received bool, err error) {
 	switch {
 	case errors.Is(err, errMemory) && p.access == writes:
 		p.reply = appendError(nil, "ERR the gateway is short of memory for the reply; the write may have been carried out")
@@ -136,7 +117,7 @@ func (s *session) retryPart(p *part, deadline time.Time) {
 			p.reply = s.unreachedReply(err)
 			return
 		}
-		if err := p.conn.sendRequests(p.request, deadline); err != nil {
+		if err := p.conn.sendRequest(p.request, deadline); err != nil {
 			s.handleFailure(p, err)
 			continue
 		}
@@ -148,37 +129,4 @@ func (s *session) unreachedReply(err error) []byte {
 	s.isUnanswered = true
 	s.g.metrics.timeouts.Inc()
 	return appendError(nil, "ERR Elasticell was not reached within "+s.g.Timeout.String()+"; nothing was done: "+err.Error())
-}
-
-// exchangePipelined sends all parts on one connection, which answers them in order.
-func (s *session) exchangePipelined(parts []part, deadline time.Time) {
-	u, err := s.g.pool.get(true, deadline)
-	if err != nil {
-		for i := range parts {
-			parts[i].reply = s.unreachedReply(err)
-		}
-		return
-	}
-	s.requests = s.requests[:0]
-	for _, p := range parts {
-		s.requests = append(s.requests, p.request...)
-	}
-	from := len(s.replies)
-	s.ends = s.ends[:0]
-	if err = u.sendRequests(s.requests, deadline); err == nil {
-		s.replies, s.ends, err = u.receiveReplies(s.replies, s.ends, len(parts), s.reserveForReplies)
-	}
-	for i, end := range s.ends {
-		parts[i].reply, from = s.replies[from:end:end], end
-	}
-	if err == nil {
-		s.g.pool.put(u)
-		return
-	}
-	received := u.mayHaveReceived()
-	s.g.pool.discard(u, isConnectionLost(err))
-	for i := len(s.ends); i < len(parts); i++ {
-		s.settleFailure(&parts[i], received, err)
-		s.retryPart(&parts[i], deadline)
-	}
 }

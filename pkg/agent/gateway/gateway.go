@@ -21,9 +21,6 @@ import (
 type Config struct {
 	// Upstream is the address of Elasticell's proxy.
 	Upstream string
-	// UpstreamIsRedis is set if the upstream is a Redis, which answers in order and supports all commands
-	// fully.
-	UpstreamIsRedis bool
 	// Users holds the users who may connect. If it is nil, anyone may connect.
 	Users *Users
 
@@ -61,7 +58,6 @@ type Gateway struct {
 	Config
 	started time.Time
 	pool    *pool
-	batcher *batcher
 	metrics *metrics
 
 	memory   atomic.Int64
@@ -76,7 +72,6 @@ type Gateway struct {
 // New returns a gateway and registers its metrics.
 func New(c Config, registry prometheus.Registerer) *Gateway {
 	g := &Gateway{Config: c, started: time.Now(), pool: &pool{addr: c.Upstream, limit: c.MaxUpstreamConnections}, sessions: map[int64]*session{}}
-	g.batcher = newBatcher(g.pool)
 	g.metrics = newMetrics(registry, g)
 	return g
 }
@@ -160,7 +155,7 @@ func (g *Gateway) admitClient(conn net.Conn, isProbe bool) *session {
 	}
 	g.lastID++
 	now := time.Now()
-	s := &session{g: g, conn: newSocket(conn), isProbe: isProbe, id: g.lastID, since: now, waitingSince: now, buffer: make([]byte, idleBufferSize), parser: parser{limit: int(g.MaxRequest)}}
+	s := &session{g: g, conn: conn, isProbe: isProbe, id: g.lastID, since: now, waitingSince: now, buffer: make([]byte, idleBufferSize), parser: parser{limit: int(g.MaxRequest)}}
 	s.identity = g.initialIdentity()
 	g.sessions[s.id] = s
 	return s

@@ -86,7 +86,7 @@ func (s *session) recycleBuffers() {
 
 // freeBuffers frees all buffers, and shrinks the input buffer to the given size if the unprocessed input fits.
 func (s *session) freeBuffers(size int) {
-	s.tasks, s.parts, s.ends, s.waves, s.parser.args = nil, nil, nil, nil, nil
+	s.tasks, s.parts, s.waves, s.parser.args = nil, nil, nil, nil
 	s.requests, s.replies, s.results, s.out = nil, nil, nil, nil
 	if rest := s.buffer[s.from:s.to]; len(rest) <= size {
 		s.buffer, s.parser = make([]byte, size), parser{limit: s.parser.limit}

@@ -30,8 +30,6 @@ type session struct {
 	identity identity
 	// inTransaction is set between MULTI and EXEC, see trackTransaction.
 	inTransaction bool
-	// readsLargeValues keeps the client out of all later batches, which it could slow down for the others.
-	readsLargeValues bool
 
 	parser parser
 	buffer []byte
@@ -46,7 +44,6 @@ type session struct {
 	// replies to a whole pipeline.
 	tasks      []task
 	parts      []part
-	ends       []int
 	requests   []byte
 	replies    []byte
 	results    []byte
@@ -282,14 +279,10 @@ func (s *session) translateTask(t *task) (refusal string) {
 	if err := s.reserveForTranslation(max(len(t.args)-freeArguments, 0) * translatedArgumentSize); err != nil {
 		return "ERR " + err.Error()
 	}
-	switch {
-	case t.command.local != nil:
+	if t.command.local != nil {
 		t.reply = t.command.local(s, nil, t.args)
-	case !s.g.UpstreamIsRedis:
+	} else {
 		t.translation, refusal = t.command.translate(t.args)
-	case s.resp3: // Redis needs no translation, but the translation knows the type of the reply
-		p, _ := t.command.translate(t.args)
-		t.translation.shape = p.shape
 	}
 	if err := s.reserveForTranslation(sizeOfCalls(t.translation.calls) + 2*len(t.reply)); err != nil {
 		return "ERR " + err.Error()
@@ -337,7 +330,7 @@ var hashSeed = maphash.MakeSeed()
 // assignWave returns 1 for a request that can run at once, and a higher wave if it must wait for earlier
 // requests with the same keys.
 func (s *session) assignWave(t *task) int {
-	if len(s.tasks) == 1 || s.g.UpstreamIsRedis {
+	if len(s.tasks) == 1 {
 		return 1
 	}
 	if s.waves == nil {

@@ -97,7 +97,7 @@ func (p *pool) dial(deadline time.Time) (*upstream, error) {
 		dialer := net.Dialer{Deadline: deadline}
 		conn, err := dialer.DialContext(context.Background(), "tcp", p.addr)
 		if err == nil {
-			return &upstream{Conn: newSocket(conn), acknowledged: newAckCounter(conn.(*net.TCPConn))}, nil
+			return &upstream{Conn: conn, acknowledged: newAckCounter(conn.(*net.TCPConn))}, nil
 		}
 		if time.Until(deadline) < retryPause {
 			p.releaseSlot()
@@ -154,48 +154,38 @@ func (p *pool) closeIdle(since time.Time) {
 	p.open -= n
 }
 
-// sendRequests writes requests. After an error, the upstream may have received all, some or none of them.
-func (u *upstream) sendRequests(requests []byte, deadline time.Time) error {
+// sendRequest writes a request. After an error, the upstream may have received all, some or none of it.
+func (u *upstream) sendRequest(request []byte, deadline time.Time) error {
 	_ = u.SetDeadline(deadline)
-	u.lastSize = uint64(len(requests))
+	u.lastSize = uint64(len(request))
 	u.sent += u.lastSize
-	_, err := u.Write(requests)
+	_, err := u.Write(request)
 	return err
 }
 
-// receiveReplies appends the replies to count requests to dst, and the end of each reply to ends. If it
-// fails, it returns the complete replies along with the error. It calls reserve before it needs much memory.
-func (u *upstream) receiveReplies(dst []byte, ends []int, count int, reserve func(int) error) ([]byte, []int, error) {
-	from, whole := len(dst), len(dst)
+// receiveReply appends a reply to dst. It appends nothing unless the reply is complete. It calls reserve before it
+// needs much memory.
+func (u *upstream) receiveReply(dst []byte, reserve func(int) error) ([]byte, error) {
+	from := len(dst)
 	s := scanner{missing: 1}
 	needed := 1
 	for {
 		if err := reserve(from + needed); err != nil {
-			return dst[:whole], ends, err
+			return dst[:from], err
 		}
 		dst = slices.Grow(dst, max(needed-(len(dst)-from), len(dst)-from, 512))
 		n, err := u.Read(dst[len(dst):cap(dst)])
 		dst = dst[:len(dst)+n]
-		for {
-			var wrong error
-			if needed, wrong = s.scan(dst[from:]); wrong != nil {
-				return dst[:whole], ends, wrong
-			}
-			if needed > 0 {
-				break
-			}
-			whole, s.missing = from+s.at, 1
-			ends = append(ends, whole)
-			if count--; count > 0 {
-				continue
-			}
-			if whole < len(dst) {
-				return dst[:whole], ends, errExtraAnswer
-			}
-			return dst, ends, nil
-		}
-		if err != nil {
-			return dst[:whole], ends, err
+		var malformed error
+		switch needed, malformed = s.scan(dst[from:]); {
+		case malformed != nil:
+			return dst[:from], malformed
+		case needed == 0 && from+s.at < len(dst):
+			return dst[:from+s.at], errExtraAnswer
+		case needed == 0:
+			return dst, nil
+		case err != nil:
+			return dst[:from], err
 		}
 	}
 }
