@@ -25,6 +25,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/cmd/internal/app"
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
+	"github.com/deepfabric/elasticell-operator/pkg/controller"
 	"github.com/deepfabric/elasticell-operator/pkg/controller/cellcluster"
 	"github.com/deepfabric/elasticell-operator/pkg/controller/prober"
 	"github.com/deepfabric/elasticell-operator/pkg/metrics"
@@ -32,6 +33,11 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
 )
+
+// controllers lists the controller of each kind of resource.
+var controllers = []controller.Constructor{
+	cellcluster.NewController,
+}
 
 // run starts everything and returns when ctx ends or the lease is lost.
 func run(ctx context.Context, o options) error {
@@ -58,7 +64,7 @@ func run(ctx context.Context, o options) error {
 		return err
 	}
 	defer stopEvents()
-	c, err := cellcluster.New(cellcluster.Options{
+	c, err := controller.NewRunner(controller.Options{
 		Kube: kube, Cells: cells, Events: events,
 		PD:                  newPDFactory(m, &f),
 		LauncherImage:       o.launcherImage,
@@ -74,11 +80,12 @@ func run(ctx context.Context, o options) error {
 		Metrics:             m,
 		Operations:          metrics.NewOperations(registry),
 		Queue:               m.Queue(),
-	})
+		Registry:            registry,
+	}, controllers...)
 	if err != nil {
-		return fmt.Errorf("create the controller: %w", err)
+		return fmt.Errorf("create the controllers: %w", err)
 	}
-	registry.MustRegister(metrics.NewBuildInfo(version), &metrics.Clusters{List: c.Clusters, PDState: c.PDState, Now: time.Now})
+	registry.MustRegister(metrics.NewBuildInfo(version))
 
 	ctx, cancel := context.WithCancelCause(ctx)
 	running := app.ServeAll(ctx, cancel, httpHandlers(o, registry, c.Ready))

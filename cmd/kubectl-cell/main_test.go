@@ -24,7 +24,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	cellsfake "github.com/deepfabric/elasticell-operator/pkg/client/clientset/versioned/fake"
-	ct "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	ct "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/tools/capture"
 )
 
@@ -88,7 +88,7 @@ func TestErrors(t *testing.T) {
 func TestPlanFromFiles(t *testing.T) {
 	cluster := ct.Cluster("demo", ct.Bootstrapped)
 	c, err := capture.Read(t.Context(), capture.Clients{
-		Kube: kubefake.NewClientset(ct.SettledFakes(cluster).Objects()...), Cells: cellsfake.NewSimpleClientset(cluster), Now: ct.Now,
+		Kube: kubefake.NewClientset(ct.Settled(cluster).Objects()...), Cells: cellsfake.NewSimpleClientset(cluster), Now: ct.Now,
 	}, ct.Namespace, "demo")
 	require.NoError(t, err)
 	c.PD = ct.PDState(cluster, ct.Stores(3))

@@ -51,6 +51,7 @@ var layers = []string{
 	"pkg/manager/suspension",
 	"pkg/metrics",
 	"pkg/controller",
+	"pkg/controller/controllertest",
 	"pkg/controller/prober",
 	"pkg/controller/cellcluster",
 	"pkg/scheduler",
@@ -121,7 +122,7 @@ var forbiddenImports = []struct {
 }
 
 // testHelpers lists packages that only tests may import.
-var testHelpers = []string{"pkg/control/controltest"}
+var testHelpers = []string{"pkg/control/controltest", "pkg/controller/controllertest"}
 
 // pkg is a package in the output of go list.
 type pkg struct {

@@ -79,7 +79,7 @@ func TestApplyRefusesForeignObject(t *testing.T) {
 			if test.cached {
 				live = theirs
 			}
-			changed, err := w.controls.Services.Apply(t.Context(), w.desiredService(), live)
+			changed, err := w.controls.ServiceControl.Apply(t.Context(), w.desiredService(), live)
 			assert.False(t, changed)
 			var conflict *control.ConflictError
 			require.ErrorAs(t, err, &conflict)
@@ -107,7 +107,7 @@ func TestApplyRefusesIdenticalForeignObject(t *testing.T) {
 	require.NoError(t, err)
 	want, err := desired.StartConfigMap(w.cluster, startplan.Membership{State: startplan.ClusterNew, Members: []startplan.PDMember{desired.PDMember(w.cluster, 0)}}, nil)
 	require.NoError(t, err)
-	_, err = w.controls.ConfigMaps.Apply(t.Context(), want, nil)
+	_, err = w.controls.ConfigMapControl.Apply(t.Context(), want, nil)
 	var conflict *control.ConflictError
 	assert.ErrorAs(t, err, &conflict)
 	live, err := w.Kube.CoreV1().ConfigMaps("ns").Get(t.Context(), "demo-start", metav1.GetOptions{})
@@ -130,7 +130,7 @@ func TestForeignObjectBehindStaleCache(t *testing.T) {
 	w.cluster.Spec.PD.Service = nil
 	want := w.desiredService()
 	want.Spec.PublishNotReadyAddresses = true // gives Apply a reason to write
-	_, err = w.controls.Services.Apply(t.Context(), want, stale)
+	_, err = w.controls.ServiceControl.Apply(t.Context(), want, stale)
 	require.Error(t, err)
 	assert.Equal(t, theirs.Spec, w.liveService(t).Spec)
 }
@@ -144,7 +144,7 @@ func TestApplyOverUncachedOwnObject(t *testing.T) {
 	_, err := w.Kube.CoreV1().Services("ns").Update(t.Context(), live, metav1.UpdateOptions{FieldManager: "kubectl-edit"})
 	require.NoError(t, err)
 	w.ResetRequests()
-	changed, err := w.controls.Services.Apply(t.Context(), w.desiredService(), nil)
+	changed, err := w.controls.ServiceControl.Apply(t.Context(), w.desiredService(), nil)
 	require.NoError(t, err)
 	assert.True(t, changed)
 	assert.Equal(t, []string{"patch services demo-pd", "get services demo-pd", "patch services demo-pd"}, w.Requests())
@@ -162,7 +162,7 @@ func TestApplyWithUnreadableConflict(t *testing.T) {
 	gone := apierrors.NewInternalError(errors.New("etcd is gone"))
 	broken := true
 	w.Kube.PrependReactor("get", "services", func(clienttesting.Action) (bool, runtime.Object, error) { return broken, nil, gone })
-	_, err = w.controls.Services.Apply(t.Context(), w.desiredService(), nil)
+	_, err = w.controls.ServiceControl.Apply(t.Context(), w.desiredService(), nil)
 	require.ErrorIs(t, err, gone)
 	assert.ErrorContains(t, err, "find the cause of")
 	broken = false
@@ -191,7 +191,7 @@ func TestApplyAdoptsOrphans(t *testing.T) {
 			live, err := w.Kube.CoreV1().Services("ns").Update(t.Context(), live, metav1.UpdateOptions{FieldManager: "kubectl-edit"})
 			require.NoError(t, err)
 			for _, cached := range []*corev1.Service{live, nil} {
-				_, err = w.controls.Services.Apply(t.Context(), w.desiredService(), cached)
+				_, err = w.controls.ServiceControl.Apply(t.Context(), w.desiredService(), cached)
 				if test.ours {
 					require.NoError(t, err)
 					assert.True(t, metav1.IsControlledBy(w.liveService(t), w.cluster))

@@ -13,7 +13,7 @@ import (
 	clocktesting "k8s.io/utils/clock/testing"
 
 	"github.com/deepfabric/elasticell-operator/pkg/control"
-	"github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	"github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/sim"
 )
@@ -35,8 +35,8 @@ func TestContestedObjects(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			clock := clocktesting.NewFakePassiveClock(time.Unix(0, 0))
-			w := &writerFixture{API: sim.NewAPI(), consistency: control.NewConsistencyTracker(clock.Now), cluster: controltest.Cluster("demo")}
-			w.controls = control.New(w.Kube, w.Cells, &controltest.Events{}, w.consistency)
+			w := &writerFixture{API: sim.NewAPI(), consistency: control.NewConsistencyTracker(clock.Now), cluster: controllertest.Cluster("demo")}
+			w.controls = control.New(w.Kube, w.Cells, &controllertest.Events{}, w.consistency)
 			want := w.desiredService()
 			live, reads := w.applyService(t, want, nil), 0
 			for range test.times {
@@ -44,7 +44,7 @@ func TestContestedObjects(t *testing.T) {
 				live.Spec.Selector[naming.LabelComponent] = "another"
 				_, err := w.OtherKube.CoreV1().Services("ns").Update(t.Context(), live, metav1.UpdateOptions{FieldManager: "cloud"})
 				require.NoError(t, err)
-				_, err = w.controls.Services.Apply(t.Context(), want, w.liveService(t))
+				_, err = w.controls.ServiceControl.Apply(t.Context(), want, w.liveService(t))
 				require.NoError(t, err)
 				reads += len(w.Requests()) - 1 // besides the correction
 				live = w.liveService(t)

@@ -62,33 +62,41 @@ type Metadata struct {
 	IfUnchanged bool
 }
 
-// StatusWriter writes the status of CellClusters.
-type StatusWriter interface {
+// CellClusterControl writes the status of CellClusters.
+type CellClusterControl interface {
 	// UpdateStatus writes the whole status of c. It fails with a conflict if c is not the latest version.
 	UpdateStatus(ctx context.Context, c *v1alpha1.CellCluster) error
 }
 
-// ReplicasKeeper hands the replica count of a Deployment over to an autoscaler.
-type ReplicasKeeper interface {
-	// KeepReplicas sets the replica count so that it survives when the operator stops applying one.
+// DeploymentControl writes Deployments.
+type DeploymentControl interface {
+	Applier[*appsv1.Deployment]
+	// KeepReplicas hands the replica count over to an autoscaler: it survives when the operator stops applying one.
 	KeepReplicas(ctx context.Context, seen *appsv1.Deployment, replicas int32) error
 }
 
-// ClaimWriter writes volume claims, which StatefulSets create and the operator keeps.
-type ClaimWriter interface {
+// PodControl writes the metadata of pods, and deletes pods.
+type PodControl = Patcher[*corev1.Pod]
+
+// ServiceControl writes Services.
+type ServiceControl = Applier[*corev1.Service]
+
+// PVCControl writes volume claims, which StatefulSets create and the operator keeps.
+type PVCControl interface {
 	Patcher[*corev1.PersistentVolumeClaim]
 	// Resize requests a larger volume for exactly the claim that was seen, by UID.
 	Resize(ctx context.Context, seen *corev1.PersistentVolumeClaim, size resource.Quantity) error
 }
 
-// SetDeleter deletes StatefulSets without their pods.
-type SetDeleter interface {
+// StatefulSetControl writes StatefulSets.
+type StatefulSetControl interface {
+	Applier[*appsv1.StatefulSet]
 	// DeleteKeepingPods deletes exactly the StatefulSet that was seen and leaves its pods running.
 	DeleteKeepingPods(ctx context.Context, seen *appsv1.StatefulSet) error
 }
 
-// VolumeWriter writes the metadata and reclaim policies of volumes.
-type VolumeWriter interface {
+// PVControl writes the metadata and reclaim policies of volumes.
+type PVControl interface {
 	// PatchMetadata works as in Patcher.
 	PatchMetadata(ctx context.Context, seen *corev1.PersistentVolume, m Metadata) error
 	// SetReclaimPolicy sets what happens to a volume when its claim is deleted. It fails if the volume no
@@ -98,21 +106,18 @@ type VolumeWriter interface {
 
 // Controls holds all writers. Managers write through them only.
 type Controls struct {
-	Services     Applier[*corev1.Service]
-	ConfigMaps   Applier[*corev1.ConfigMap]
-	StatefulSets Applier[*appsv1.StatefulSet]
-	Deployments  Applier[*appsv1.Deployment]
-	Budgets      Applier[*policyv1.PodDisruptionBudget]
-	Replicas     ReplicasKeeper
-	Autoscalers  Applier[*autoscalingv2.HorizontalPodAutoscaler]
-	// NetworkPolicies writes the policy that says who may connect to the pods.
-	NetworkPolicies Applier[*networkingv1.NetworkPolicy]
-	Pods            Patcher[*corev1.Pod]
-	Claims          ClaimWriter
-	SetDeleter      SetDeleter
-	Volumes         VolumeWriter
-	Clusters        StatusWriter
-	Events          record.EventRecorder
+	ServiceControl       ServiceControl
+	ConfigMapControl     Applier[*corev1.ConfigMap]
+	StatefulSetControl   StatefulSetControl
+	DeploymentControl    DeploymentControl
+	PDBControl           Applier[*policyv1.PodDisruptionBudget]
+	HPAControl           Applier[*autoscalingv2.HorizontalPodAutoscaler]
+	NetworkPolicyControl Applier[*networkingv1.NetworkPolicy]
+	PodControl           PodControl
+	PVCControl           PVCControl
+	PVControl            PVControl
+	CellClusterControl   CellClusterControl
+	Recorder             record.EventRecorder
 	// Live reads an object directly before it is destroyed.
 	Live Live
 }
@@ -120,30 +125,32 @@ type Controls struct {
 // New returns controls that write to a real API server. They record each write in consistency, so that a sync
 // can wait until the caches show it.
 func New(kube kubernetes.Interface, cells versioned.Interface, events record.EventRecorder, consistency *ConsistencyTracker) *Controls {
+	configMaps := newWriter(consistency, kind("v1", "ConfigMap"),
+		func(ns string) client[*corev1.ConfigMap] { return kube.CoreV1().ConfigMaps(ns) })
+	configMaps.checkVersion = true
 	return &Controls{
-		Services:     newWriter(consistency, kind("v1", "Service"), func(ns string) client[*corev1.Service] { return kube.CoreV1().Services(ns) }),
-		ConfigMaps:   withVersionCheck(newWriter(consistency, kind("v1", "ConfigMap"), func(ns string) client[*corev1.ConfigMap] { return kube.CoreV1().ConfigMaps(ns) })),
-		StatefulSets: newStatefulSetWriter(kube, consistency),
-		Deployments:  newWriter(consistency, kind("apps/v1", "Deployment"), func(ns string) client[*appsv1.Deployment] { return kube.AppsV1().Deployments(ns) }),
-		Budgets:      newBudgetWriter(kube, consistency),
-		Autoscalers: newWriter(consistency, kind("autoscaling/v2", "HorizontalPodAutoscaler"), func(ns string) client[*autoscalingv2.HorizontalPodAutoscaler] {
-			return kube.AutoscalingV2().HorizontalPodAutoscalers(ns)
-		}),
-		NetworkPolicies: newWriter(consistency, kind("networking.k8s.io/v1", "NetworkPolicy"), func(ns string) client[*networkingv1.NetworkPolicy] {
-			return kube.NetworkingV1().NetworkPolicies(ns)
-		}),
-		Pods: newWriter(consistency, kind("v1", "Pod"), func(ns string) client[*corev1.Pod] { return kube.CoreV1().Pods(ns) }),
-		Claims: &claimWriter{newWriter(consistency, kind("v1", "PersistentVolumeClaim"), func(ns string) client[*corev1.PersistentVolumeClaim] {
-			return kube.CoreV1().PersistentVolumeClaims(ns)
-		})},
-		SetDeleter: &setDeleter{kube: kube, consistency: consistency},
-		Volumes: &volumeWriter{newWriter(consistency, kind("v1", "PersistentVolume"), func(string) client[*corev1.PersistentVolume] {
-			return kube.CoreV1().PersistentVolumes()
-		})},
-		Replicas: &replicasKeeper{kube: kube},
-		Clusters: &statusWriter{cells: cells, consistency: consistency},
-		Events:   events,
-		Live:     liveReader{kube},
+		ServiceControl: newWriter(consistency, kind("v1", "Service"),
+			func(ns string) client[*corev1.Service] { return kube.CoreV1().Services(ns) }),
+		ConfigMapControl:   configMaps,
+		StatefulSetControl: &statefulSetWriter{newStatefulSetWriter(kube, consistency)},
+		DeploymentControl: &deploymentWriter{newWriter(consistency, kind("apps/v1", "Deployment"),
+			func(ns string) client[*appsv1.Deployment] { return kube.AppsV1().Deployments(ns) })},
+		PDBControl: newBudgetWriter(kube, consistency),
+		HPAControl: newWriter(consistency, kind("autoscaling/v2", "HorizontalPodAutoscaler"),
+			func(ns string) client[*autoscalingv2.HorizontalPodAutoscaler] {
+				return kube.AutoscalingV2().HorizontalPodAutoscalers(ns)
+			}),
+		NetworkPolicyControl: newWriter(consistency, kind("networking.k8s.io/v1", "NetworkPolicy"),
+			func(ns string) client[*networkingv1.NetworkPolicy] { return kube.NetworkingV1().NetworkPolicies(ns) }),
+		PodControl: newWriter(consistency, kind("v1", "Pod"),
+			func(ns string) client[*corev1.Pod] { return kube.CoreV1().Pods(ns) }),
+		PVCControl: &claimWriter{newWriter(consistency, kind("v1", "PersistentVolumeClaim"),
+			func(ns string) client[*corev1.PersistentVolumeClaim] { return kube.CoreV1().PersistentVolumeClaims(ns) })},
+		PVControl: &volumeWriter{newWriter(consistency, kind("v1", "PersistentVolume"),
+			func(string) client[*corev1.PersistentVolume] { return kube.CoreV1().PersistentVolumes() })},
+		CellClusterControl: &statusWriter{cells: cells, consistency: consistency},
+		Recorder:           events,
+		Live:               liveReader{kube},
 	}
 }
 
@@ -156,12 +163,6 @@ type client[T Object] interface {
 	Get(ctx context.Context, name string, opts metav1.GetOptions) (T, error)
 	Patch(ctx context.Context, name string, pt types.PatchType, data []byte, opts metav1.PatchOptions, subresources ...string) (T, error)
 	Delete(ctx context.Context, name string, opts metav1.DeleteOptions) error
-}
-
-// withVersionCheck makes a writer apply only over the version that was seen.
-func withVersionCheck[T Object](w *writer[T]) *writer[T] {
-	w.checkVersion = true
-	return w
 }
 
 // newStatefulSetWriter also resets an update strategy that somebody else has set. Kubernetes adds a partition

@@ -20,21 +20,19 @@ import (
 // DryRun returns controls that write nothing, so that managers only report. Live finds no objects.
 func DryRun() *Controls {
 	return &Controls{
-		Services:        discard[*corev1.Service]{},
-		ConfigMaps:      discard[*corev1.ConfigMap]{},
-		StatefulSets:    discard[*appsv1.StatefulSet]{},
-		Deployments:     discard[*appsv1.Deployment]{},
-		Budgets:         discard[*policyv1.PodDisruptionBudget]{},
-		Autoscalers:     discard[*autoscalingv2.HorizontalPodAutoscaler]{},
-		NetworkPolicies: discard[*networkingv1.NetworkPolicy]{},
-		Pods:            discard[*corev1.Pod]{},
-		Claims:          discardClaims{},
-		Volumes:         discardVolumes{},
-		SetDeleter:      discardSets{},
-		Replicas:        discardSets{},
-		Clusters:        discardStatus{},
-		Events:          &record.FakeRecorder{},
-		Live:            emptyLive{},
+		ServiceControl:       discard[*corev1.Service]{},
+		ConfigMapControl:     discard[*corev1.ConfigMap]{},
+		StatefulSetControl:   discardStatefulSets{},
+		DeploymentControl:    discardDeployments{},
+		PDBControl:           discard[*policyv1.PodDisruptionBudget]{},
+		HPAControl:           discard[*autoscalingv2.HorizontalPodAutoscaler]{},
+		NetworkPolicyControl: discard[*networkingv1.NetworkPolicy]{},
+		PodControl:           discard[*corev1.Pod]{},
+		PVCControl:           discardClaims{},
+		PVControl:            discardVolumes{},
+		CellClusterControl:   discardStatus{},
+		Recorder:             &record.FakeRecorder{},
+		Live:                 emptyLive{},
 	}
 }
 
@@ -60,10 +58,13 @@ func (discardVolumes) SetReclaimPolicy(context.Context, *corev1.PersistentVolume
 	return nil
 }
 
-type discardSets struct{}
+type discardStatefulSets struct{ discard[*appsv1.StatefulSet] }
 
-func (discardSets) DeleteKeepingPods(context.Context, *appsv1.StatefulSet) error  { return nil }
-func (discardSets) KeepReplicas(context.Context, *appsv1.Deployment, int32) error { return nil }
+func (discardStatefulSets) DeleteKeepingPods(context.Context, *appsv1.StatefulSet) error { return nil }
+
+type discardDeployments struct{ discard[*appsv1.Deployment] }
+
+func (discardDeployments) KeepReplicas(context.Context, *appsv1.Deployment, int32) error { return nil }
 
 type discardStatus struct{}
 

@@ -19,14 +19,14 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/deepfabric/elasticell-operator/pkg/control"
-	"github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	"github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
 func (w *writerFixture) createPod(t *testing.T) *corev1.Pod {
 	t.Helper()
-	p := controltest.Pod(w.cluster, naming.Store, 0)
+	p := controllertest.Pod(w.cluster, naming.Store, 0)
 	p.Labels["extra"] = "old"
 	p, err := w.Kube.CoreV1().Pods("ns").Create(t.Context(), p, metav1.CreateOptions{})
 	require.NoError(t, err)
@@ -51,7 +51,7 @@ func (w *writerFixture) replacePod(t *testing.T) {
 func TestDeletePod(t *testing.T) {
 	w := newWriterFixture()
 	seen := w.createPod(t)
-	require.NoError(t, w.controls.Pods.Delete(t.Context(), seen))
+	require.NoError(t, w.controls.PodControl.Delete(t.Context(), seen))
 	require.Equal(t, []string{"delete pods demo-store-0"}, w.Requests())
 	sent := w.Kube.Actions()[0].(clienttesting.DeleteActionImpl).DeleteOptions
 	assert.Equal(t, &metav1.Preconditions{UID: &seen.UID, ResourceVersion: &seen.ResourceVersion}, sent.Preconditions)
@@ -62,7 +62,7 @@ func TestDeletePod(t *testing.T) {
 	settled, _ = w.consistency.EnsureReady(w.clusterKey(), func(control.Ref) metav1.Object { return nil })
 	assert.True(t, settled)
 
-	require.NoError(t, w.controls.Pods.Delete(t.Context(), seen), "what is gone is deleted")
+	require.NoError(t, w.controls.PodControl.Delete(t.Context(), seen), "what is gone is deleted")
 }
 
 // Delete refuses anything but the version that was seen.
@@ -81,7 +81,7 @@ func TestDeleteRefusesChangedPod(t *testing.T) {
 			w := newWriterFixture()
 			seen := w.createPod(t)
 			change(t, w)
-			err := w.controls.Pods.Delete(t.Context(), seen)
+			err := w.controls.PodControl.Delete(t.Context(), seen)
 			assert.True(t, apierrors.IsConflict(err), "%v", err)
 			assert.ErrorContains(t, err, "delete Pod demo-store-0: ")
 			assert.NotNil(t, w.livePod(t))
@@ -94,7 +94,7 @@ func TestPatchMetadata(t *testing.T) {
 	w := newWriterFixture()
 	seen := w.createPod(t)
 	before := seen.DeepCopy()
-	require.NoError(t, w.controls.Pods.PatchMetadata(t.Context(), seen, control.Metadata{
+	require.NoError(t, w.controls.PodControl.PatchMetadata(t.Context(), seen, control.Metadata{
 		Labels:          map[string]*string{"new": new("1"), "extra": nil},
 		Annotations:     map[string]*string{naming.AnnotationZone: new("z")},
 		OwnerReferences: []metav1.OwnerReference{controllerRef("Other", "x")},
@@ -125,7 +125,7 @@ func TestPatchMetadataSendsOnlySetFields(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			w := newWriterFixture()
-			require.NoError(t, w.controls.Pods.PatchMetadata(t.Context(), w.createPod(t), test.metadata))
+			require.NoError(t, w.controls.PodControl.PatchMetadata(t.Context(), w.createPod(t), test.metadata))
 			p := w.lastPatch(t)
 			assert.Equal(t, types.MergePatchType, p.PatchType)
 			assert.Equal(t, "cell-operator", p.PatchOptions.FieldManager)
@@ -155,7 +155,7 @@ func TestPatchMetadataConflict(t *testing.T) {
 			w := newWriterFixture()
 			seen := w.createPod(t)
 			change(t, w)
-			err := w.controls.Pods.PatchMetadata(t.Context(), seen, control.Metadata{Annotations: map[string]*string{"a": new("b")}})
+			err := w.controls.PodControl.PatchMetadata(t.Context(), seen, control.Metadata{Annotations: map[string]*string{"a": new("b")}})
 			require.Error(t, err)
 			assert.True(t, apierrors.IsConflict(err), "%v", err)
 			assert.ErrorContains(t, err, "patch metadata of Pod demo-store-0: ")
@@ -168,7 +168,7 @@ func TestPatchMetadataIfUnchanged(t *testing.T) {
 	w := newWriterFixture()
 	seen := w.createPod(t)
 	mark := func(unchanged bool) error {
-		return w.controls.Pods.PatchMetadata(t.Context(), seen, control.Metadata{IfUnchanged: unchanged, Annotations: map[string]*string{"a": new("b")}})
+		return w.controls.PodControl.PatchMetadata(t.Context(), seen, control.Metadata{IfUnchanged: unchanged, Annotations: map[string]*string{"a": new("b")}})
 	}
 	require.NoError(t, mark(true))
 	err := mark(true)
@@ -181,13 +181,13 @@ func TestSetReclaimPolicy(t *testing.T) {
 	volumes := w.Kube.CoreV1().PersistentVolumes()
 	seen, err := volumes.Create(t.Context(), &corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: "pv"}}, metav1.CreateOptions{})
 	require.NoError(t, err)
-	require.NoError(t, w.controls.Volumes.SetReclaimPolicy(t.Context(), seen, corev1.PersistentVolumeReclaimRetain))
+	require.NoError(t, w.controls.PVControl.SetReclaimPolicy(t.Context(), seen, corev1.PersistentVolumeReclaimRetain))
 	live, err := volumes.Get(t.Context(), "pv", metav1.GetOptions{})
 	require.NoError(t, err)
 	assert.Equal(t, corev1.PersistentVolumeReclaimRetain, live.Spec.PersistentVolumeReclaimPolicy)
 
 	seen.UID = "another"
-	err = w.controls.Volumes.SetReclaimPolicy(t.Context(), seen, corev1.PersistentVolumeReclaimDelete)
+	err = w.controls.PVControl.SetReclaimPolicy(t.Context(), seen, corev1.PersistentVolumeReclaimDelete)
 	assert.ErrorContains(t, err, "set reclaim policy of volume pv: ")
 	live, err = volumes.Get(t.Context(), "pv", metav1.GetOptions{})
 	require.NoError(t, err)
@@ -203,18 +203,18 @@ func TestUpdateStatus(t *testing.T) {
 	stale := c.DeepCopy()
 
 	c.Status.Phase = "Normal"
-	require.NoError(t, w.controls.Clusters.UpdateStatus(t.Context(), c))
+	require.NoError(t, w.controls.CellClusterControl.UpdateStatus(t.Context(), c))
 	assert.Equal(t, []string{"update cellclusters/status demo"}, w.Requests())
 	assert.Equal(t, control.Ref{Kind: "CellCluster", Name: "demo"}, w.unseenWrite())
 
 	stale.Status.Phase = "Creating"
-	err = w.controls.Clusters.UpdateStatus(t.Context(), stale)
+	err = w.controls.CellClusterControl.UpdateStatus(t.Context(), stale)
 	assert.True(t, apierrors.IsConflict(err), "%v", err)
 	assert.ErrorContains(t, err, "write status of CellCluster demo: ")
 
 	gone := apierrors.NewInternalError(errors.New("etcd is gone"))
 	w.Cells.PrependReactor("update", "cellclusters", func(clienttesting.Action) (bool, runtime.Object, error) { return true, nil, gone })
-	assert.ErrorIs(t, w.controls.Clusters.UpdateStatus(t.Context(), c), gone)
+	assert.ErrorIs(t, w.controls.CellClusterControl.UpdateStatus(t.Context(), c), gone)
 }
 
 // The replica count that an autoscaler chose survives when the operator stops setting one.
@@ -224,17 +224,17 @@ func TestKeepReplicas(t *testing.T) {
 	apply := func(replicas *int32, live *appsv1.Deployment) *appsv1.Deployment {
 		want, err := desired.ProxyDeployment(w.cluster, replicas, "launcher:1")
 		require.NoError(t, err)
-		_, err = w.controls.Deployments.Apply(t.Context(), want, live)
+		_, err = w.controls.DeploymentControl.Apply(t.Context(), want, live)
 		require.NoError(t, err)
 		live, err = deployments.Get(t.Context(), "demo-proxy", metav1.GetOptions{})
 		require.NoError(t, err)
 		return live
 	}
 	live := apply(new(int32(5)), nil)
-	require.NoError(t, w.controls.Replicas.KeepReplicas(t.Context(), live, 5))
+	require.NoError(t, w.controls.DeploymentControl.KeepReplicas(t.Context(), live, 5))
 	live = apply(nil, live)
 	require.NotNil(t, live.Spec.Replicas)
 	assert.EqualValues(t, 5, *live.Spec.Replicas)
 	live.UID = "another"
-	assert.Error(t, w.controls.Replicas.KeepReplicas(t.Context(), live, 5))
+	assert.Error(t, w.controls.DeploymentControl.KeepReplicas(t.Context(), live, 5))
 }

@@ -11,7 +11,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/kubernetes"
 
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
@@ -19,10 +18,10 @@ import (
 // replicasFieldManager owns the replica count of a Deployment while an autoscaler sets it.
 const replicasFieldManager = naming.FieldManager + "-autoscaling"
 
-type replicasKeeper struct{ kube kubernetes.Interface }
+type deploymentWriter struct{ *writer[*appsv1.Deployment] }
 
-// KeepReplicas implements ReplicasKeeper.
-func (k *replicasKeeper) KeepReplicas(ctx context.Context, seen *appsv1.Deployment, replicas int32) error {
+// KeepReplicas implements DeploymentControl.
+func (w *deploymentWriter) KeepReplicas(ctx context.Context, seen *appsv1.Deployment, replicas int32) error {
 	body, err := json.Marshal(map[string]any{
 		"apiVersion": "apps/v1", "kind": "Deployment",
 		"metadata": map[string]any{"name": seen.Name, "uid": seen.UID},
@@ -32,7 +31,7 @@ func (k *replicasKeeper) KeepReplicas(ctx context.Context, seen *appsv1.Deployme
 		return fmt.Errorf("encode replicas of Deployment %s: %w", seen.Name, err)
 	}
 	force := true
-	_, err = k.kube.AppsV1().Deployments(seen.Namespace).Patch(ctx, seen.Name, types.ApplyPatchType, body,
+	_, err = w.client(seen.Namespace).Patch(ctx, seen.Name, types.ApplyPatchType, body,
 		metav1.PatchOptions{FieldManager: replicasFieldManager, Force: &force})
 	if err != nil {
 		return fmt.Errorf("leave the replicas of Deployment %s to its autoscaler: %w", seen.Name, err)

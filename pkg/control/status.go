@@ -19,7 +19,7 @@ type statusWriter struct {
 	consistency *ConsistencyTracker
 }
 
-// UpdateStatus implements StatusWriter.
+// UpdateStatus implements CellClusterControl.
 func (w *statusWriter) UpdateStatus(ctx context.Context, c *v1alpha1.CellCluster) error {
 	written, err := w.cells.DeepfabricV1alpha1().CellClusters(c.Namespace).UpdateStatus(ctx, c,
 		metav1.UpdateOptions{FieldManager: naming.FieldManager})

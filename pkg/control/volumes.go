@@ -14,7 +14,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/kubernetes"
 
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
@@ -23,7 +22,7 @@ type claimWriter struct {
 	*writer[*corev1.PersistentVolumeClaim]
 }
 
-// Resize implements ClaimWriter.
+// Resize implements PVCControl.
 func (w *claimWriter) Resize(ctx context.Context, seen *corev1.PersistentVolumeClaim, size resource.Quantity) error {
 	body, err := json.Marshal(map[string]any{
 		"metadata": map[string]any{"uid": seen.UID},
@@ -40,22 +39,19 @@ func (w *claimWriter) Resize(ctx context.Context, seen *corev1.PersistentVolumeC
 	return nil
 }
 
-type setDeleter struct {
-	kube        kubernetes.Interface
-	consistency *ConsistencyTracker
-}
+type statefulSetWriter struct{ *writer[*appsv1.StatefulSet] }
 
-// DeleteKeepingPods implements SetDeleter.
-func (d *setDeleter) DeleteKeepingPods(ctx context.Context, seen *appsv1.StatefulSet) error {
+// DeleteKeepingPods implements StatefulSetControl.
+func (w *statefulSetWriter) DeleteKeepingPods(ctx context.Context, seen *appsv1.StatefulSet) error {
 	orphan := metav1.DeletePropagationOrphan
-	err := d.kube.AppsV1().StatefulSets(seen.Namespace).Delete(ctx, seen.Name, metav1.DeleteOptions{
+	err := w.client(seen.Namespace).Delete(ctx, seen.Name, metav1.DeleteOptions{
 		PropagationPolicy: &orphan,
 		Preconditions:     &metav1.Preconditions{UID: &seen.UID, ResourceVersion: &seen.ResourceVersion},
 	})
 	if err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("delete StatefulSet %s without its pods: %w", seen.Name, err)
 	}
-	d.consistency.recordDeletion("StatefulSet", seen)
+	w.consistency.recordDeletion("StatefulSet", seen)
 	return nil
 }
 
@@ -63,7 +59,7 @@ type volumeWriter struct {
 	*writer[*corev1.PersistentVolume]
 }
 
-// SetReclaimPolicy implements VolumeWriter.
+// SetReclaimPolicy implements PVControl.
 func (w *volumeWriter) SetReclaimPolicy(ctx context.Context, seen *corev1.PersistentVolume, policy corev1.PersistentVolumeReclaimPolicy) error {
 	body, err := json.Marshal(map[string]any{
 		"metadata": map[string]any{"uid": seen.UID},

@@ -24,7 +24,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	"github.com/deepfabric/elasticell-operator/pkg/control"
-	"github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	"github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/sim"
@@ -39,8 +39,8 @@ type writerFixture struct {
 }
 
 func newWriterFixture() *writerFixture {
-	w := &writerFixture{API: sim.NewAPI(), consistency: control.NewConsistencyTracker(time.Now), cluster: controltest.Cluster("demo")}
-	w.controls = control.New(w.Kube, w.Cells, &controltest.Events{}, w.consistency)
+	w := &writerFixture{API: sim.NewAPI(), consistency: control.NewConsistencyTracker(time.Now), cluster: controllertest.Cluster("demo")}
+	w.controls = control.New(w.Kube, w.Cells, &controllertest.Events{}, w.consistency)
 	return w
 }
 
@@ -65,7 +65,7 @@ func (w *writerFixture) desiredService() *corev1.Service {
 
 func (w *writerFixture) applyService(t *testing.T, want, live *corev1.Service) *corev1.Service {
 	t.Helper()
-	_, err := w.controls.Services.Apply(t.Context(), want, live)
+	_, err := w.controls.ServiceControl.Apply(t.Context(), want, live)
 	require.NoError(t, err)
 	w.ResetRequests()
 	return w.liveService(t)
@@ -96,7 +96,7 @@ func TestApplyCreates(t *testing.T) {
 	w := newWriterFixture()
 	want := w.desiredService()
 	before := want.DeepCopy()
-	changed, err := w.controls.Services.Apply(t.Context(), want, nil)
+	changed, err := w.controls.ServiceControl.Apply(t.Context(), want, nil)
 	require.NoError(t, err)
 	assert.True(t, changed)
 	assert.Equal(t, before, want, "what is wanted is not changed")
@@ -139,7 +139,7 @@ func TestApplySkipsUnchanged(t *testing.T) {
 			cached := live.DeepCopy()
 			change(cached)
 			before := cached.DeepCopy()
-			changed, err := w.controls.Services.Apply(t.Context(), w.desiredService(), cached)
+			changed, err := w.controls.ServiceControl.Apply(t.Context(), w.desiredService(), cached)
 			require.NoError(t, err)
 			assert.False(t, changed)
 			assert.Empty(t, w.Requests())
@@ -153,7 +153,7 @@ func TestApplyNewSpec(t *testing.T) {
 	w.cluster.Spec.PD.Service = &v1alpha1.ServiceSpec{Annotations: map[string]string{"old": "x"}}
 	live := w.applyService(t, w.desiredService(), nil)
 	w.cluster.Spec.PD.Service = &v1alpha1.ServiceSpec{Type: "NodePort", Annotations: map[string]string{"new": "y"}}
-	changed, err := w.controls.Services.Apply(t.Context(), w.desiredService(), live)
+	changed, err := w.controls.ServiceControl.Apply(t.Context(), w.desiredService(), live)
 	require.NoError(t, err)
 	assert.True(t, changed)
 	assert.Equal(t, []string{"patch services demo-pd"}, w.Requests())
@@ -170,7 +170,7 @@ func TestApplyRemovesFields(t *testing.T) {
 	w.cluster.Spec.PD.Service = &v1alpha1.ServiceSpec{Annotations: map[string]string{"old": "x"}}
 	live := w.applyService(t, w.desiredService(), nil)
 	w.cluster.Spec.PD.Service = nil
-	changed, err := w.controls.Services.Apply(t.Context(), w.desiredService(), live)
+	changed, err := w.controls.ServiceControl.Apply(t.Context(), w.desiredService(), live)
 	require.NoError(t, err)
 	assert.True(t, changed)
 	assert.NotContains(t, w.liveService(t).Annotations, "old")
@@ -198,7 +198,7 @@ func TestApplyCorrectsDrift(t *testing.T) {
 	}
 	want, err := desired.StoreStatefulSet(w.cluster, 3, "launcher:1")
 	require.NoError(t, err)
-	_, err = w.controls.StatefulSets.Apply(ctx, want, nil)
+	_, err = w.controls.StatefulSetControl.Apply(ctx, want, nil)
 	require.NoError(t, err)
 	sets := w.Kube.AppsV1().StatefulSets("ns")
 	good, err := sets.Get(ctx, "demo-store", metav1.GetOptions{})
@@ -212,7 +212,7 @@ func TestApplyCorrectsDrift(t *testing.T) {
 			require.NoError(t, err)
 			w.ResetRequests()
 			w.consistency.Clear(w.clusterKey()) // otherwise Apply would look up who changes the object so often
-			changed, err := w.controls.StatefulSets.Apply(ctx, want, live)
+			changed, err := w.controls.StatefulSetControl.Apply(ctx, want, live)
 			require.NoError(t, err)
 			assert.True(t, changed)
 			assert.Equal(t, []string{"patch statefulsets demo-store"}, w.Requests())
@@ -239,7 +239,7 @@ func TestApplyToleratesAdditions(t *testing.T) {
 	w := newWriterFixture()
 	want, err := desired.StoreStatefulSet(w.cluster, 3, "launcher:1")
 	require.NoError(t, err)
-	_, err = w.controls.StatefulSets.Apply(t.Context(), want, nil)
+	_, err = w.controls.StatefulSetControl.Apply(t.Context(), want, nil)
 	require.NoError(t, err)
 	sets := w.Kube.AppsV1().StatefulSets("ns")
 	live, err := sets.Get(t.Context(), "demo-store", metav1.GetOptions{})
@@ -251,7 +251,7 @@ func TestApplyToleratesAdditions(t *testing.T) {
 	live, err = sets.Update(t.Context(), live, metav1.UpdateOptions{FieldManager: "injector"})
 	require.NoError(t, err)
 	w.ResetRequests()
-	changed, err := w.controls.StatefulSets.Apply(t.Context(), want, live)
+	changed, err := w.controls.StatefulSetControl.Apply(t.Context(), want, live)
 	require.NoError(t, err)
 	assert.False(t, changed)
 	assert.Empty(t, w.Requests())
@@ -265,7 +265,7 @@ func TestApplyErrors(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newWriterFixture()
 			w.Kube.PrependReactor("patch", "services", func(clienttesting.Action) (bool, runtime.Object, error) { return true, nil, cause })
-			changed, err := w.controls.Services.Apply(t.Context(), w.desiredService(), nil)
+			changed, err := w.controls.ServiceControl.Apply(t.Context(), w.desiredService(), nil)
 			assert.False(t, changed)
 			require.ErrorIs(t, err, cause)
 			assert.ErrorContains(t, err, "apply Service demo-pd: ")
@@ -279,6 +279,6 @@ func TestApplyPassesContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	w.Kube.PrependReactor("patch", "services", func(clienttesting.Action) (bool, runtime.Object, error) { return true, nil, ctx.Err() })
-	_, err := w.controls.Services.Apply(ctx, w.desiredService(), nil)
+	_, err := w.controls.ServiceControl.Apply(ctx, w.desiredService(), nil)
 	assert.ErrorIs(t, err, context.Canceled)
 }

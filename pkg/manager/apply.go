@@ -27,15 +27,15 @@ func ApplyServicesAndBudgets(ctx context.Context, c *observed.Cluster, component
 	recordResult := func(kind, name string, changed bool, err error) {
 		errs = append(errs, err)
 		if changed && c.HasWorkload(component) {
-			controls.Events.Eventf(c.Object, corev1.EventTypeNormal, EventApplied, "Updated %s %s to match the spec", kind, name)
+			controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, EventApplied, "Updated %s %s to match the spec", kind, name)
 		}
 	}
 	for _, s := range desired.Services(c.Object, component) {
-		changed, err := controls.Services.Apply(ctx, s, c.Services[s.Name])
+		changed, err := controls.ServiceControl.Apply(ctx, s, c.Services[s.Name])
 		recordResult("Service", s.Name, changed, err)
 	}
 	for _, b := range desired.PodDisruptionBudgets(c.Object, component) {
-		changed, err := controls.Budgets.Apply(ctx, b, c.Budgets[b.Name])
+		changed, err := controls.PDBControl.Apply(ctx, b, c.Budgets[b.Name])
 		recordResult("PodDisruptionBudget", b.Name, changed, err)
 	}
 	return errors.Join(errs...)
@@ -50,15 +50,15 @@ func ApplyStatefulSet(ctx context.Context, c *observed.Cluster, s *observed.Memb
 		}
 		keepClaimTemplates(want, s.StatefulSet)
 	}
-	if _, err := controls.StatefulSets.Apply(ctx, want, s.StatefulSet); err != nil {
+	if _, err := controls.StatefulSetControl.Apply(ctx, want, s.StatefulSet); err != nil {
 		return err
 	}
 	if s.StatefulSet == nil {
-		controls.Events.Eventf(c.Object, corev1.EventTypeNormal, EventCreated, "Created StatefulSet %s, scaled to %d", want.Name, *want.Spec.Replicas)
+		controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, EventCreated, "Created StatefulSet %s, scaled to %d", want.Name, *want.Spec.Replicas)
 		return nil
 	}
 	if s.IsSuspended() {
-		controls.Events.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonScaling, "Scaled StatefulSet %s from 0 to %d", want.Name, *want.Spec.Replicas)
+		controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonScaling, "Scaled StatefulSet %s from 0 to %d", want.Name, *want.Spec.Replicas)
 		return nil
 	}
 	RecordRolloutEvent(c, s.Component, &want.Spec.Template, &s.StatefulSet.Spec.Template, controls)
@@ -68,7 +68,7 @@ func ApplyStatefulSet(ctx context.Context, c *observed.Cluster, s *observed.Memb
 // RecordRolloutEvent records an event if the new template restarts pods.
 func RecordRolloutEvent(c *observed.Cluster, component naming.Component, want, live *corev1.PodTemplateSpec, controls *control.Controls) {
 	if needsRestart(want, live) {
-		controls.Events.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonRollingUpdate, "Started rolling out the new %s spec", component)
+		controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonRollingUpdate, "Started rolling out the new %s spec", component)
 	}
 }
 

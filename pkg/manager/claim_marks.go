@@ -43,5 +43,5 @@ func UnmarkClaim(ctx context.Context, controls *control.Controls, m *observed.Me
 }
 
 func annotateClaim(ctx context.Context, controls *control.Controls, m *observed.Member, annotation string, value *string) error {
-	return controls.Claims.PatchMetadata(ctx, m.Claim, control.Metadata{IfUnchanged: true, Annotations: map[string]*string{annotation: value}})
+	return controls.PVCControl.PatchMetadata(ctx, m.Claim, control.Metadata{IfUnchanged: true, Annotations: map[string]*string{annotation: value}})
 }

@@ -18,7 +18,8 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	"github.com/deepfabric/elasticell-operator/pkg/control"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	"github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
@@ -26,7 +27,7 @@ import (
 )
 
 // applyStoreSet applies the stores' StatefulSet as the operator does.
-func applyStoreSet(t *testing.T, f *Fakes, c *v1alpha1.CellCluster, launcher string) {
+func applyStoreSet(t *testing.T, f *FakeDependencies, c *v1alpha1.CellCluster, launcher string) {
 	t.Helper()
 	set, err := desired.StoreStatefulSet(c, c.Spec.Store.Replicas, launcher)
 	require.NoError(t, err)
@@ -39,7 +40,7 @@ func applyStoreSet(t *testing.T, f *Fakes, c *v1alpha1.CellCluster, launcher str
 func clusterWithStores(t *testing.T, pods ...*corev1.Pod) *observed.Cluster {
 	t.Helper()
 	c := Cluster("demo")
-	f := NewFakes()
+	f := NewFakeDependencies()
 	applyStoreSet(t, f, c, LauncherImage)
 	for _, p := range pods {
 		f.Add(p)
@@ -117,7 +118,7 @@ func TestDecideRepair(t *testing.T) {
 	}
 	t.Run("its volume would go with it", func(t *testing.T) {
 		for _, mark := range []string{"", naming.AnnotationReplacing} {
-			f, c := NewFakes(), Cluster("demo")
+			f, c := NewFakeDependencies(), Cluster("demo")
 			applyStoreSet(t, f, c, LauncherImage)
 			f.Add(storePod(0, crashing, Outdated), Claim(c, naming.Store, 0, func(claim *corev1.PersistentVolumeClaim) {
 				now := metav1.NewTime(Now())
@@ -128,7 +129,7 @@ func TestDecideRepair(t *testing.T) {
 		}
 	})
 	t.Run("a pod that a dead node holds keeps none", func(t *testing.T) {
-		f := NewFakes(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "a"}, Status: corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionUnknown}}}})
+		f := NewFakeDependencies(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "a"}, Status: corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionUnknown}}}})
 		applyStoreSet(t, f, Cluster("demo"), LauncherImage)
 		f.Add(storePod(0, Ready), storePod(1, Ready, OnNode("a"), Terminating), storePod(2, crashing, Outdated))
 		v := f.Observe(Cluster("demo"), nil)
@@ -137,7 +138,7 @@ func TestDecideRepair(t *testing.T) {
 		assert.Equal(t, "demo-store-2", manager.DecideRepair(v, &v.Store).Name)
 	})
 	t.Run("without a StatefulSet nothing is older", func(t *testing.T) {
-		f := NewFakes(storePod(0, crashing, Outdated))
+		f := NewFakeDependencies(storePod(0, crashing, Outdated))
 		v := f.Observe(Cluster("demo"), nil)
 		assert.Nil(t, manager.DecideRepair(v, &v.Store))
 	})
@@ -167,7 +168,7 @@ func TestRepairWhileUpdatesAreHeld(t *testing.T) {
 		"it has crashed often, and is away now": {worked(5, runs), true},
 	} {
 		c := Cluster("demo", Bootstrapped)
-		f := SettledFakes(c)
+		f := Settled(c)
 		f.Add(Pod(c, naming.PD, 1, test.pod))
 		repaired := func() bool {
 			v := f.Observe(c, PDState(c, Stores(3)))
@@ -204,7 +205,7 @@ func TestRepairWaitsForLastPod(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			f := SettledFakes(c)
+			f := Settled(c)
 			for i, modify := range []PodModifier{starved, test.second, starved} {
 				f.Add(Pod(c, test.component, int32(i), modify))
 			}
@@ -220,7 +221,7 @@ func TestRepairWaitsForLastPod(t *testing.T) {
 			assert.Equal(t, test.want, got)
 			if test.want == "" {
 				var r manager.Result
-				require.NoError(t, manager.RepairBrokenPods(t.Context(), v, s, f.Controls(), &r))
+				require.NoError(t, manager.RepairBrokenPods(t.Context(), v, s, f.Controls, &r))
 				require.NotEmpty(t, r.Waits)
 				assert.Contains(t, r.Waits[0].Message, test.why)
 			}
@@ -231,12 +232,12 @@ func TestRepairWaitsForLastPod(t *testing.T) {
 // A deleted claim disappears as soon as its pod stops.
 func TestRestartNeverLosesVolume(t *testing.T) {
 	c := Cluster("demo")
-	f := NewFakes()
+	f := NewFakeDependencies()
 	applyStoreSet(t, f, c, LauncherImage)
 	f.Add(storePod(0, Crashing(1, "x"), Outdated), Claim(c, naming.Store, 0, func(claim *corev1.PersistentVolumeClaim) { claim.DeletionTimestamp = new(metav1.NewTime(Now())) }))
 	v := f.Observe(c, nil)
 	assert.Nil(t, manager.DecideRepair(v, &v.Store))
-	assert.ErrorContains(t, manager.RestartPod(t.Context(), f.Controls(), v.Store.Member(0)), "has been deleted, so its data would be lost")
+	assert.ErrorContains(t, manager.RestartPod(t.Context(), f.Controls, v.Store.Member(0)), "has been deleted, so its data would be lost")
 	assert.Empty(t, f.Writes())
 	for _, mark := range []string{naming.AnnotationReplacing, naming.AnnotationRetired} {
 		v.Store.Member(0).Claim.Annotations = map[string]string{mark: "7"}
@@ -246,8 +247,8 @@ func TestRestartNeverLosesVolume(t *testing.T) {
 
 func TestRepairBrokenPods(t *testing.T) {
 	c := Cluster("demo")
-	setUp := func() (*Fakes, *observed.Cluster) {
-		f := NewFakes()
+	setUp := func() (*FakeDependencies, *observed.Cluster) {
+		f := NewFakeDependencies()
 		applyStoreSet(t, f, c, LauncherImage)
 		f.Add(storePod(0, Crashing(1, "x"), Outdated), storePod(1, Crashing(1, "x"), Outdated))
 		return f, f.Observe(c, nil)
@@ -255,33 +256,33 @@ func TestRepairBrokenPods(t *testing.T) {
 	t.Run("one pod goes", func(t *testing.T) {
 		f, v := setUp()
 		var r manager.Result
-		require.NoError(t, manager.RepairBrokenPods(t.Context(), v, &v.Store, f.Controls(), &r))
+		require.NoError(t, manager.RepairBrokenPods(t.Context(), v, &v.Store, f.Controls, &r))
 		assert.Equal(t, []string{"delete Pod demo-store-0"}, f.Writes())
 		assert.Equal(t, v1alpha1.ReasonRepairing, r.Waits[0].Reason)
 		assert.Equal(t, []string{"Normal Repairing: Restarted pod demo-store-0 with the corrected spec, since it was not ready"}, f.Events.All())
 	})
 	t.Run("a failure is told and no event says otherwise", func(t *testing.T) {
 		f, v := setUp()
-		f.Pods.SetError(Delete, errors.New("refused"))
+		f.Pods.SetError(controltest.Delete, errors.New("refused"))
 		var r manager.Result
-		assert.ErrorContains(t, manager.RepairBrokenPods(t.Context(), v, &v.Store, f.Controls(), &r), "repair pod: refused")
+		assert.ErrorContains(t, manager.RepairBrokenPods(t.Context(), v, &v.Store, f.Controls, &r), "repair pod: refused")
 		assert.Empty(t, f.Events.All())
 	})
 }
 
 func TestApplyStatefulSet(t *testing.T) {
 	c := Cluster("demo")
-	existing := func() (*Fakes, *observed.Cluster) {
-		f := NewFakes()
+	existing := func() (*FakeDependencies, *observed.Cluster) {
+		f := NewFakeDependencies()
 		applyStoreSet(t, f, c, "launcher:old")
 		return f, f.Observe(c, nil)
 	}
 	t.Run("creation is told", func(t *testing.T) {
-		f := NewFakes()
+		f := NewFakeDependencies()
 		v := f.Observe(c, nil)
 		set, err := desired.StoreStatefulSet(v.Object, 1, LauncherImage)
 		require.NoError(t, err)
-		require.NoError(t, manager.ApplyStatefulSet(t.Context(), v, &v.Store, set, f.Controls()))
+		require.NoError(t, manager.ApplyStatefulSet(t.Context(), v, &v.Store, set, f.Controls))
 		assert.Equal(t, []string{"apply StatefulSet demo-store"}, f.Writes())
 		assert.Equal(t, []string{"Normal Created: Created StatefulSet demo-store, scaled to 1"}, f.Events.All())
 	})
@@ -289,7 +290,7 @@ func TestApplyStatefulSet(t *testing.T) {
 		f, v := existing()
 		set, err := desired.StoreStatefulSet(v.Object, 3, "launcher:new")
 		require.NoError(t, err)
-		require.NoError(t, manager.ApplyStatefulSet(t.Context(), v, &v.Store, set, f.Controls()))
+		require.NoError(t, manager.ApplyStatefulSet(t.Context(), v, &v.Store, set, f.Controls))
 		assert.Empty(t, f.Writes())
 		assert.Empty(t, f.Events.All())
 	})
@@ -298,7 +299,7 @@ func TestApplyStatefulSet(t *testing.T) {
 		v.Object.Spec.Store.Image = "store:2"
 		set, err := desired.StoreStatefulSet(v.Object, 3, "launcher:new")
 		require.NoError(t, err)
-		require.NoError(t, manager.ApplyStatefulSet(t.Context(), v, &v.Store, set, f.Controls()))
+		require.NoError(t, manager.ApplyStatefulSet(t.Context(), v, &v.Store, set, f.Controls))
 		assert.Equal(t, []string{"apply StatefulSet demo-store"}, f.Writes())
 		assert.Equal(t, "launcher:new", desired.LauncherImage(&f.StatefulSets.Get("ns", "demo-store").Spec.Template))
 	})
@@ -308,7 +309,7 @@ func TestApplyStatefulSet(t *testing.T) {
 		v.Store.Members = []*observed.Member{{Pod: failing}}
 		set, err := desired.StoreStatefulSet(v.Object, 3, "launcher:new")
 		require.NoError(t, err)
-		require.NoError(t, manager.ApplyStatefulSet(t.Context(), v, &v.Store, set, f.Controls()))
+		require.NoError(t, manager.ApplyStatefulSet(t.Context(), v, &v.Store, set, f.Controls))
 		assert.Equal(t, "launcher:new", desired.LauncherImage(&f.StatefulSets.Get("ns", "demo-store").Spec.Template))
 		v = f.Observe(c, nil)
 		v.Store.Members = []*observed.Member{{Pod: failing}}
@@ -321,7 +322,7 @@ func TestApplyStatefulSet(t *testing.T) {
 		v.Object.Spec.Store.StorageClassName = new("fast")
 		set, err := desired.StoreStatefulSet(v.Object, 3, "launcher:old")
 		require.NoError(t, err)
-		require.NoError(t, manager.ApplyStatefulSet(t.Context(), v, &v.Store, set, f.Controls()))
+		require.NoError(t, manager.ApplyStatefulSet(t.Context(), v, &v.Store, set, f.Controls))
 		assert.Empty(t, f.Writes())
 	})
 	t.Run("the claims' size stays, since Kubernetes lets nobody change it", func(t *testing.T) {
@@ -329,31 +330,31 @@ func TestApplyStatefulSet(t *testing.T) {
 		v.Object.Spec.Store.Requests = &v1alpha1.ResourceRequirement{Storage: new(resource.MustParse("9Gi"))}
 		set, err := desired.StoreStatefulSet(v.Object, 3, "launcher:old")
 		require.NoError(t, err)
-		require.NoError(t, manager.ApplyStatefulSet(t.Context(), v, &v.Store, set, f.Controls()))
+		require.NoError(t, manager.ApplyStatefulSet(t.Context(), v, &v.Store, set, f.Controls))
 		assert.Empty(t, f.Writes())
 	})
 	t.Run("a failure is told and no event says otherwise", func(t *testing.T) {
-		f := NewFakes()
-		f.StatefulSets.SetError(Apply, errors.New("refused"))
+		f := NewFakeDependencies()
+		f.StatefulSets.SetError(controltest.Apply, errors.New("refused"))
 		v := f.Observe(c, nil)
 		set, err := desired.StoreStatefulSet(v.Object, 1, LauncherImage)
 		require.NoError(t, err)
-		assert.ErrorContains(t, manager.ApplyStatefulSet(t.Context(), v, &v.Store, set, f.Controls()), "refused")
+		assert.ErrorContains(t, manager.ApplyStatefulSet(t.Context(), v, &v.Store, set, f.Controls), "refused")
 		assert.Empty(t, f.Events.All())
 	})
 }
 
 // A Service that cannot be written does not block the other writes.
 func TestApplyServicesAndBudgets(t *testing.T) {
-	f := NewFakes()
+	f := NewFakeDependencies()
 	v := f.Observe(Cluster("demo"), nil)
-	require.NoError(t, manager.ApplyServicesAndBudgets(t.Context(), v, naming.PD, f.Controls()))
+	require.NoError(t, manager.ApplyServicesAndBudgets(t.Context(), v, naming.PD, f.Controls))
 	assert.Equal(t, []string{"apply Service demo-pd-peer", "apply Service demo-pd", "apply PodDisruptionBudget demo-pd"}, f.Writes())
 
-	f = NewFakes()
-	f.Services.SetError(Apply, errors.New("refused")).After(1)
+	f = NewFakeDependencies()
+	f.Services.SetError(controltest.Apply, errors.New("refused")).After(1)
 	v = f.Observe(Cluster("demo"), nil)
-	assert.ErrorContains(t, manager.ApplyServicesAndBudgets(t.Context(), v, naming.PD, f.Controls()), "refused")
+	assert.ErrorContains(t, manager.ApplyServicesAndBudgets(t.Context(), v, naming.PD, f.Controls), "refused")
 	assert.Equal(t, []string{"apply Service demo-pd-peer", "apply PodDisruptionBudget demo-pd"}, f.Writes())
 }
 
@@ -385,9 +386,9 @@ func storeClaim(ordinal int32, annotations map[string]string) *corev1.Persistent
 
 // No new member may mount the volume of a removed one.
 func TestMarkRetired(t *testing.T) {
-	f := NewFakes(storeClaim(0, nil))
+	f := NewFakeDependencies(storeClaim(0, nil))
 	retire := func(claim *corev1.PersistentVolumeClaim, id uint64) error {
-		return manager.MarkClaim(t.Context(), f.Controls(), &observed.Member{Claim: claim}, naming.AnnotationRetired, id)
+		return manager.MarkClaim(t.Context(), f.Controls, &observed.Member{Claim: claim}, naming.AnnotationRetired, id)
 	}
 	require.NoError(t, retire(f.Claims.Get("ns", "data-demo-store-0"), 48))
 	require.NoError(t, retire(f.Claims.Get("ns", "data-demo-store-0"), 49))
@@ -419,7 +420,7 @@ func TestFirstBlockedOrdinal(t *testing.T) {
 		"nothing to add":                  {[]runtime.Object{claim(3, Retired)}, 3, 3, 3},
 	}
 	for name, test := range tests {
-		assert.Equal(t, test.result, manager.FirstBlockedOrdinal(&NewFakes(test.claims...).Observe(c, nil).Store, test.have, test.want), name)
+		assert.Equal(t, test.result, manager.FirstBlockedOrdinal(&NewFakeDependencies(test.claims...).Observe(c, nil).Store, test.have, test.want), name)
 	}
 }
 

@@ -166,7 +166,7 @@ func (t *Turn) RetryAfter(delay time.Duration) { t.Requeue(t.Cluster, delay) }
 
 // RecordEvent records what the step has done.
 func (t *Turn) RecordEvent(format string, args ...any) {
-	t.Controls.Events.Event(t.Cluster.Object, corev1.EventTypeNormal, t.Type, fmt.Sprintf(format, args...))
+	t.Controls.Recorder.Event(t.Cluster.Object, corev1.EventTypeNormal, t.Type, fmt.Sprintf(format, args...))
 }
 
 // Decide returns the next step, or nil. A step whose conditions do not hold waits.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
 )
@@ -31,7 +31,7 @@ func TestDecideEnforcesConditions(t *testing.T) {
 		"the operation prevents harm": {manager.Operation{Conditions: manager.Conditions{Always: unmet}, Immediate: true}, acts},
 	}
 	c := Cluster("demo", Bootstrapped)
-	cluster := SettledFakes(c).Observe(c, PDState(c))
+	cluster := Settled(c).Observe(c, PDState(c))
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			test.operation.Next = func(*observed.Cluster, *manager.Conditions) *manager.Step { return new(acts) }

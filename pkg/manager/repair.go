@@ -159,6 +159,6 @@ func RepairBrokenPods(ctx context.Context, c *observed.Cluster, s *observed.Memb
 	if err := RestartPod(ctx, controls, m); err != nil {
 		return fmt.Errorf("repair pod: %w", err)
 	}
-	controls.Events.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonRepairing, "Restarted pod %s with the corrected spec, since it was not ready", m.Name)
+	controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonRepairing, "Restarted pod %s with the corrected spec, since it was not ready", m.Name)
 	return nil
 }

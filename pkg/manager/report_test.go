@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
@@ -76,14 +76,14 @@ func TestReportMissingStorageClass(t *testing.T) {
 	const missing = `spec.store.storageClassName: StorageClass "fast" does not exist; create it`
 	tests := map[string]struct {
 		cluster *v1alpha1.CellCluster
-		fakes   *Fakes
+		fakes   *FakeDependencies
 		want    string
 	}{
-		"there":                     {Cluster("demo", fast), NewFakes(StorageClass("fast")), ""},
-		"a new cluster":             {Cluster("demo", fast), NewFakes(), missing + ", or recreate the cluster, which is still empty, with another class"},
-		"a cluster that has begun":  {Cluster("demo", fast, Bootstrapped), SettledFakes(Cluster("demo")), ""},
-		"a member is being added":   {Cluster("demo", fast, Bootstrapped), withObjects(SettledFakes(Cluster("demo")), waits), missing},
-		"its StatefulSets are gone": {Cluster("demo", fast, Bootstrapped), NewFakes(), missing},
+		"there":                     {Cluster("demo", fast), NewFakeDependencies(StorageClass("fast")), ""},
+		"a new cluster":             {Cluster("demo", fast), NewFakeDependencies(), missing + ", or recreate the cluster, which is still empty, with another class"},
+		"a cluster that has begun":  {Cluster("demo", fast, Bootstrapped), Settled(Cluster("demo")), ""},
+		"a member is being added":   {Cluster("demo", fast, Bootstrapped), withObjects(Settled(Cluster("demo")), waits), missing},
+		"its StatefulSets are gone": {Cluster("demo", fast, Bootstrapped), NewFakeDependencies(), missing},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -99,7 +99,7 @@ func TestReportMissingStorageClass(t *testing.T) {
 	}
 }
 
-func withObjects(f *Fakes, objects ...runtime.Object) *Fakes {
+func withObjects(f *FakeDependencies, objects ...runtime.Object) *FakeDependencies {
 	f.Add(objects...)
 	return f
 }
@@ -124,7 +124,7 @@ func TestReportUncreatedPod(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			var r manager.Result
-			v := NewFakes().Observe(Cluster("demo"), nil)
+			v := NewFakeDependencies().Observe(Cluster("demo"), nil)
 			manager.ReportUncreatedPod(&r, v, test.component)
 			assert.Equal(t, manager.Result{}, r, "nothing is missing")
 			v.UncreatedPods = map[naming.Component]observed.UncreatedPod{test.component: {Pod: "demo-store-0", Since: v.Now.Add(-test.age), Message: test.why}}

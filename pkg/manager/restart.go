@@ -16,7 +16,7 @@ func RestartPod(ctx context.Context, controls *control.Controls, m *observed.Mem
 	if err := ConfirmVolumeStays(ctx, controls, m); err != nil {
 		return fmt.Errorf("restart pod %s: %w", m.Name, err)
 	}
-	return controls.Pods.Delete(ctx, m.Pod)
+	return controls.PodControl.Delete(ctx, m.Pod)
 }
 
 // ConfirmVolumeStays returns an error if a member's volume claim has been deleted, since the volume would disappear

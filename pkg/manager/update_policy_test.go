@@ -13,7 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	"github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	"github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	. "github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
@@ -61,7 +61,7 @@ func TestDecideUpdates(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			c := controltest.Cluster("demo")
+			c := controllertest.Cluster("demo")
 			c.Spec.UpdatePolicy = test.policy
 			now, err := time.Parse(time.RFC3339, test.now)
 			require.NoError(t, err)
@@ -78,32 +78,32 @@ func TestDecideUpdates(t *testing.T) {
 }
 
 func TestWindowsInTimezoneOfCluster(t *testing.T) {
-	c := controltest.Cluster("demo")
+	c := controllertest.Cluster("demo")
 	c.Spec.Timezone, c.Spec.UpdatePolicy = "Asia/Shanghai", windows("", "0 2 * * SAT")
 	assert.Equal(t, "the next window opens on Saturday, 2026-03-07 at 02:00 CST; to begin now, run kubectl cell approve demo",
-		DecideUpdates(c, controltest.Now()).Held)
+		DecideUpdates(c, controllertest.Now()).Held)
 }
 
 // A sync asks many times whether updates are held back.
 func TestWindowsAreParsedOnce(t *testing.T) {
-	c := controltest.Cluster("demo")
+	c := controllertest.Cluster("demo")
 	c.Spec.UpdatePolicy = windows("Europe/Berlin", "0 2 * * *", "0 3 * * *")
-	assert.Less(t, testing.AllocsPerRun(10, func() { DecideUpdates(c, controltest.Now()) }), 20.)
+	assert.Less(t, testing.AllocsPerRun(10, func() { DecideUpdates(c, controllertest.Now()) }), 20.)
 }
 
 // An approval holds until the status records its end, whatever is edited meanwhile.
 func TestApproval(t *testing.T) {
 	for _, p := range []*v1alpha1.UpdatePolicy{{Mode: v1alpha1.ManualUpdates}, windows("", "0 2 * * *")} {
-		c := controltest.Cluster("demo")
+		c := controllertest.Cluster("demo")
 		c.Spec.UpdatePolicy = p
-		assert.Contains(t, DecideUpdates(c, controltest.Now()).Held, "run kubectl cell approve demo")
-		ApproveUpdates(c, controltest.Now())
+		assert.Contains(t, DecideUpdates(c, controllertest.Now()).Held, "run kubectl cell approve demo")
+		ApproveUpdates(c, controllertest.Now())
 		c.Generation++
-		assert.Equal(t, UpdateGate{}, DecideUpdates(c, controltest.Now()))
+		assert.Equal(t, UpdateGate{}, DecideUpdates(c, controllertest.Now()))
 		c.Status.FinishedApproval = c.Annotations[naming.AnnotationApproved]
-		assert.NotEmpty(t, DecideUpdates(c, controltest.Now()).Held)
-		ApproveUpdates(c, controltest.Now().Add(time.Second))
-		assert.Equal(t, UpdateGate{}, DecideUpdates(c, controltest.Now()))
+		assert.NotEmpty(t, DecideUpdates(c, controllertest.Now()).Held)
+		ApproveUpdates(c, controllertest.Now().Add(time.Second))
+		assert.Equal(t, UpdateGate{}, DecideUpdates(c, controllertest.Now()))
 	}
 }
 
@@ -111,22 +111,22 @@ func TestApproval(t *testing.T) {
 func TestEndsApproval(t *testing.T) {
 	for name, test := range map[string]struct {
 		result   Result
-		state    []controltest.StateModifier
+		state    []controllertest.StateModifier
 		schedule string
 		ends     bool
 	}{
 		"all is done":             {ends: true},
 		"an operation goes on":    {result: Result{Operation: &v1alpha1.Operation{}}},
 		"a pod is being repaired": {result: Result{Repairs: true}},
-		"PD does not answer":      {state: []controltest.StateModifier{controltest.Unreachable}},
+		"PD does not answer":      {state: []controllertest.StateModifier{controllertest.Unreachable}},
 		"the windows are invalid": {schedule: "0 0 30 2 *"},
 	} {
-		c := controltest.Cluster("demo", controltest.Bootstrapped)
+		c := controllertest.Cluster("demo", controllertest.Bootstrapped)
 		c.Spec.UpdatePolicy = windows("", cmp.Or(test.schedule, "0 2 * * *"))
-		state := controltest.PDState(c, append([]controltest.StateModifier{controltest.Stores(3)}, test.state...)...)
-		ends := func() bool { return test.result.EndsApproval(controltest.SettledFakes(c).Observe(c, state)) }
+		state := controllertest.PDState(c, append([]controllertest.StateModifier{controllertest.Stores(3)}, test.state...)...)
+		ends := func() bool { return test.result.EndsApproval(controllertest.Settled(c).Observe(c, state)) }
 		assert.False(t, ends(), "%s, but nothing is approved", name)
-		ApproveUpdates(c, controltest.Now())
+		ApproveUpdates(c, controllertest.Now())
 		assert.Equal(t, test.ends, ends(), name)
 	}
 }
@@ -139,10 +139,10 @@ func TestInvalidWindows(t *testing.T) {
 		`spec.updatePolicy.windows[0].timezone: there is no time zone "Mars"; use a name such as`:  windows("Mars", "* * * * *"),
 		`spec.updatePolicy.windows[0].timezone: there is no time zone "Local"; use a name such as`: windows("Local", "* * * * *"),
 	} {
-		c := controltest.Cluster("demo")
+		c := controllertest.Cluster("demo")
 		c.Spec.UpdatePolicy = p
-		ApproveUpdates(c, controltest.Now())
-		gate := DecideUpdates(c, controltest.Now())
+		ApproveUpdates(c, controllertest.Now())
+		gate := DecideUpdates(c, controllertest.Now())
 		assert.True(t, gate.Invalid)
 		assert.Contains(t, gate.Held, want)
 	}
@@ -151,11 +151,11 @@ func TestInvalidWindows(t *testing.T) {
 // The next sync comes when the window opens, or earlier in case the clock is set.
 func TestRequeueForWindow(t *testing.T) {
 	for schedule, want := range map[string]time.Duration{"6 5 * * *": time.Hour, "16 5 * * *": 10*time.Minute - 7*time.Second} {
-		c := controltest.Cluster("demo")
+		c := controllertest.Cluster("demo")
 		c.Spec.UpdatePolicy = windows("", schedule)
 		c.Spec.UpdatePolicy.Windows[0].Duration.Duration = time.Second
 		r := Result{Held: []string{"restart demo-pd-0", "remove demo-store-3"}}
-		r.ReportHeldUpdates(&observed.Cluster{Object: c, Now: controltest.Now()})
+		r.ReportHeldUpdates(&observed.Cluster{Object: c, Now: controllertest.Now()})
 		assert.Equal(t, want, r.RequeueAfter)
 		assert.Contains(t, r.Waits[0].Message, "waiting to restart demo-pd-0, and to remove demo-store-3: the next window opens on ")
 	}
@@ -178,7 +178,7 @@ func TestWindowsWorkInTheZoneOfTheOperator(t *testing.T) {
 	before := time.Local
 	t.Cleanup(func() { time.Local = before })
 	time.Local = time.FixedZone("UTC", 0)
-	c := controltest.Cluster("demo")
+	c := controllertest.Cluster("demo")
 	c.Spec.UpdatePolicy = windows("", "7 7 7 7 *")
-	assert.False(t, DecideUpdates(c, controltest.Now()).Invalid)
+	assert.False(t, DecideUpdates(c, controllertest.Now()).Invalid)
 }

@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
@@ -46,7 +46,7 @@ func TestIsVolumeLost(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			c := Cluster("demo")
-			f := NewFakes(test.other, Pod(c, naming.PD, 0, OnNode("node-0")), Pod(c, naming.PD, 1, test.pod),
+			f := NewFakeDependencies(test.other, Pod(c, naming.PD, 0, OnNode("node-0")), Pod(c, naming.PD, 1, test.pod),
 				Claim(c, naming.PD, 1, func(p *corev1.PersistentVolumeClaim) { p.Status.Phase = test.phase }),
 				&corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: "pv-pd-1"}, Spec: corev1.PersistentVolumeSpec{NodeAffinity: test.affinity}})
 			if test.node != nil {
@@ -87,7 +87,7 @@ func TestCannotReschedule(t *testing.T) {
 			c := Cluster("demo")
 			node := Node("node-1")
 			node.Spec.Unschedulable = !test.open
-			f := NewFakes(node, Pod(c, naming.Store, 0, OnNode("node-1")), Claim(c, naming.Store, 0), &corev1.PersistentVolume{
+			f := NewFakeDependencies(node, Pod(c, naming.Store, 0, OnNode("node-1")), Claim(c, naming.Store, 0), &corev1.PersistentVolume{
 				ObjectMeta: metav1.ObjectMeta{Name: "pv-store-0"}, Spec: corev1.PersistentVolumeSpec{NodeAffinity: test.affinity}})
 			v := f.Observe(c, nil)
 			assert.Equal(t, test.want, v.CannotReschedule(v.Store.Member(0)) != "")

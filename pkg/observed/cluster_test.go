@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
@@ -24,7 +24,7 @@ import (
 
 func TestBuild(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
-	f := SettledFakes(c)
+	f := Settled(c)
 	// Objects of other clusters are ignored, and so are those whose names are not names of members.
 	f.Add(Pod(Cluster("other"), naming.PD, 0), Claim(Cluster("other"), naming.PD, 0),
 		Pod(c, naming.Store, 0, Named("demo-store-x")))
@@ -64,7 +64,7 @@ func podOrdinals(s *observed.MemberSet) []int32 {
 }
 
 func TestBuildWithoutObjects(t *testing.T) {
-	v := NewFakes().Observe(Cluster("demo"), nil)
+	v := NewFakeDependencies().Observe(Cluster("demo"), nil)
 	assert.Nil(t, v.PD.StatefulSet)
 	assert.Nil(t, v.Proxy.Deployment)
 	assert.Nil(t, v.StartConfigMap)
@@ -100,7 +100,7 @@ func TestMissingClass(t *testing.T) {
 	}
 	for name, test := range tests {
 		c.Spec.Store.StorageClassName = test.asked
-		v := NewFakes(append(test.claims, StorageClass("there"))...).Observe(c, nil)
+		v := NewFakeDependencies(append(test.claims, StorageClass("there"))...).Observe(c, nil)
 		assert.Equal(t, test.want, v.Store.MissingClass, name)
 		assert.Empty(t, v.PD.MissingClass, name)
 	}
@@ -108,7 +108,7 @@ func TestMissingClass(t *testing.T) {
 
 func TestReplicaCounts(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
-	f := SettledFakes(c)
+	f := Settled(c)
 	f.Add(Pod(c, naming.Store, 0, Ready, Outdated), Pod(c, naming.Store, 1, Running), Pod(c, naming.Store, 2, Ready, Terminating),
 		Pod(c, naming.Proxy, 0, Ready, Outdated, Named("demo-proxy-7d9f-0")), Pod(c, naming.Proxy, 0, Failed("Evicted", "low on memory"), Named("demo-proxy-7d9f-x")))
 	v := f.Observe(c, nil)
@@ -125,7 +125,7 @@ func TestReplicaCounts(t *testing.T) {
 // A deleted StatefulSet gets back all members that still have a pod or a claim.
 func TestKnownReplicas(t *testing.T) {
 	c := Cluster("demo")
-	f := NewFakes(Pod(c, naming.Store, 1), Claim(c, naming.Store, 3), Claim(c, naming.Store, 5, Retired), Claim(c, naming.PD, 8))
+	f := NewFakeDependencies(Pod(c, naming.Store, 1), Claim(c, naming.Store, 3), Claim(c, naming.Store, 5, Retired), Claim(c, naming.PD, 8))
 	assert.EqualValues(t, 4, new(f.Observe(c, nil).Store).KnownReplicas())
 	f.Add(Pod(c, naming.Store, 5))
 	assert.EqualValues(t, 6, new(f.Observe(c, nil).Store).KnownReplicas())
@@ -133,7 +133,7 @@ func TestKnownReplicas(t *testing.T) {
 
 func TestWantedMembersAreBounded(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
-	stores := SettledFakes(c).Observe(c, nil).Store
+	stores := Settled(c).Observe(c, nil).Store
 	stores.StatefulSet.Spec.Replicas = new(int32(100_000))
 	assert.Equal(t, naming.MaxMembers, len(stores.Wanted()))
 }
@@ -156,7 +156,7 @@ func TestStoresUnknown(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			v := NewFakes().Observe(c, test.state)
+			v := NewFakeDependencies().Observe(c, test.state)
 			assertContainsOrEmpty(t, test.silent, v.PDUnavailable())
 			assertContainsOrEmpty(t, test.unknown, v.StoresUnknown())
 			later := *v
@@ -178,14 +178,14 @@ func assertContainsOrEmpty(t *testing.T, part, text string) {
 
 func TestHeartbeatLimit(t *testing.T) {
 	c := Cluster("demo")
-	assert.Equal(t, 20*time.Second, NewFakes().Observe(c, nil).HeartbeatLimit(), "three of 5 s and a bit")
+	assert.Equal(t, 20*time.Second, NewFakeDependencies().Observe(c, nil).HeartbeatLimit(), "three of 5 s and a bit")
 	c.Spec.Store.Config.StoreHeartbeatInterval.Duration = time.Minute
-	assert.Equal(t, 185*time.Second, NewFakes().Observe(c, nil).HeartbeatLimit())
+	assert.Equal(t, 185*time.Second, NewFakeDependencies().Observe(c, nil).HeartbeatLimit())
 
 	every := func(interval string) PodModifier {
 		return func(p *corev1.Pod) { p.Annotations[naming.AnnotationHeartbeat] = interval }
 	}
-	f := NewFakes(Pod(c, naming.Store, 0, every("5s")), Pod(c, naming.Store, 1, every("5s")))
+	f := NewFakeDependencies(Pod(c, naming.Store, 0, every("5s")), Pod(c, naming.Store, 1, every("5s")))
 	assert.Equal(t, 20*time.Second, f.Observe(c, nil).HeartbeatLimit(), "no pod has been restarted with the new interval")
 	f.Add(Pod(c, naming.Store, 1, every("30s")))
 	assert.Equal(t, 95*time.Second, f.Observe(c, nil).HeartbeatLimit(), "the slowest decides")
@@ -193,7 +193,7 @@ func TestHeartbeatLimit(t *testing.T) {
 
 func TestStores(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
-	v := NewFakes().Observe(c, PDState(c, Stores(6), SetStore(2, InState(pdapi.Down)), SetStore(3, InState(pdapi.Tombstone)), SetStore(4, NotReporting), SetStore(5, NoHeartbeatYet)))
+	v := NewFakeDependencies().Observe(c, PDState(c, Stores(6), SetStore(2, InState(pdapi.Down)), SetStore(3, InState(pdapi.Tombstone)), SetStore(4, NotReporting), SetStore(5, NoHeartbeatYet)))
 	assert.Equal(t, []uint64{1, 2, 4, 5, 6}, storeIDs(v.Stores()))
 	assert.Equal(t, []uint64{1, 6}, storeIDs(v.UpStores()))
 	require.NotNil(t, v.Store.Named("demo-store-1").Store)
@@ -213,7 +213,7 @@ func storeIDs(stores []*observed.Member) []uint64 {
 // An address identifies a pod only as long as the component matches.
 func TestPodsByAddress(t *testing.T) {
 	c := Cluster("demo")
-	v := NewFakes().Observe(c, nil)
+	v := NewFakeDependencies().Observe(c, nil)
 	for address, want := range map[string]string{
 		Store(1, 2).Address: "demo-store-2",
 		"127.1.0.0:10800":   "demo-store-0",
@@ -239,12 +239,12 @@ func TestPodsByAddress(t *testing.T) {
 
 func TestPDLeaderPod(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
-	f := SettledFakes(c)
+	f := Settled(c)
 	assert.Equal(t, "demo-pd-0", f.Observe(c, PDState(c, Stores(3))).PDLeaderPod())
 	assert.Empty(t, f.Observe(c, PDState(c, Unreachable)).PDLeaderPod(), "what was once is not what is")
 	assert.Empty(t, f.Observe(c, nil).PDLeaderPod())
 	assert.Empty(t, f.Observe(c, PDState(c)).PDLeaderPod(), "PD has not loaded the cluster")
-	assert.Empty(t, NewFakes().Observe(c, PDState(c, Stores(3))).PDLeaderPod(), "no pod has the address")
+	assert.Empty(t, NewFakeDependencies().Observe(c, PDState(c, Stores(3))).PDLeaderPod(), "no pod has the address")
 	assert.Equal(t, "http://10.0.1.1:2379", observed.PDEndpoint(Pod(c, naming.PD, 0, Ready)))
 }
 
@@ -272,7 +272,7 @@ func TestForeignPD(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := Cluster("demo")
 			c.Status.ClusterID = test.remembered
-			v := NewFakes().Observe(c, test.state(c))
+			v := NewFakeDependencies().Observe(c, test.state(c))
 			assert.Equal(t, test.foreign, v.ForeignPD() != "", v.ForeignPD())
 			if test.foreign {
 				assert.Contains(t, v.ForeignPD(), "PD's cluster ID is c1, but was ab")
@@ -301,12 +301,12 @@ func TestPDUnavailableMessages(t *testing.T) {
 	} {
 		state := PDState(c, Stores(3), Unreachable)
 		state.Err = fmt.Errorf("find leader at http://10.244.3.2:2379: %w", cause)
-		got := NewFakes().Observe(c, state).PDUnavailable()
+		got := NewFakeDependencies().Observe(c, state).PDUnavailable()
 		assert.Contains(t, got, want)
 		assert.NotContains(t, got, "10.244.3.2")
 	}
 	c.Status.PD.Members = map[string]v1alpha1.PDMember{"demo-pd-0": {}, "demo-pd-1": {}}
 	state := PDState(c, Unreachable)
 	state.Err = pdapi.ErrNoLeader
-	assert.Contains(t, NewFakes().Observe(c, state).PDUnavailable(), "needs 2 of the 2 members with their volumes")
+	assert.Contains(t, NewFakeDependencies().Observe(c, state).PDUnavailable(), "needs 2 of the 2 members with their volumes")
 }

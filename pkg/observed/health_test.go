@@ -13,7 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
@@ -50,19 +50,21 @@ func startedAt(at time.Time) PodModifier {
 func TestUnhealthy(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
 	asked, heard := Now().Add(-time.Second), Now().Add(-2*time.Second)
-	pod := func(component naming.Component, ordinal int32, modify ...PodModifier) func(*Fakes) {
-		return func(f *Fakes) { f.Add(Pod(c, component, ordinal, modify...)) }
+	pod := func(component naming.Component, ordinal int32, modify ...PodModifier) func(*FakeDependencies) {
+		return func(f *FakeDependencies) { f.Add(Pod(c, component, ordinal, modify...)) }
 	}
-	without := func(component naming.Component, ordinal int32) func(*Fakes) {
-		return func(f *Fakes) { f.Pods.Remove(f.Pods.Get(Namespace, naming.Pod("demo", component, ordinal))) }
+	without := func(component naming.Component, ordinal int32) func(*FakeDependencies) {
+		return func(f *FakeDependencies) {
+			f.Pods.Remove(f.Pods.Get(Namespace, naming.Pod("demo", component, ordinal)))
+		}
 	}
-	withoutSet := func(component naming.Component) func(*Fakes) {
-		return func(f *Fakes) {
+	withoutSet := func(component naming.Component) func(*FakeDependencies) {
+		return func(f *FakeDependencies) {
 			f.StatefulSets.Remove(f.StatefulSets.Get(Namespace, naming.Workload("demo", component)))
 		}
 	}
 	tests := map[string]struct {
-		stand func(*Fakes)
+		stand func(*FakeDependencies)
 		state StateModifier
 		want  string
 	}{
@@ -106,7 +108,7 @@ func TestUnhealthy(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			f := SettledFakes(c)
+			f := Settled(c)
 			if test.stand != nil {
 				test.stand(f)
 			}
@@ -122,20 +124,20 @@ func TestUnhealthy(t *testing.T) {
 			}
 		})
 	}
-	assert.Equal(t, "PD has not answered yet", SettledFakes(c).Observe(c, nil).Unhealthy())
+	assert.Equal(t, "PD has not answered yet", Settled(c).Observe(c, nil).Unhealthy())
 
 	for name, state := range map[string]StateModifier{
 		"":                                changePDState(func(s *pdstate.Snapshot) { s.System.MaxReplicas = 5 }),
 		"store 2 is Down":                 SetStore(2, InState(pdapi.Down)),
 		"cell 100 has not reported to PD": changeFirstCell(func(c *pdapi.Cell) { c.Leader = nil }),
 	} {
-		assert.Equal(t, name, SettledFakes(c).Observe(c, PDState(c, Stores(3), state)).UnhealthyForPDRestart(), "for PD, cells may lack replicas")
+		assert.Equal(t, name, Settled(c).Observe(c, PDState(c, Stores(3), state)).UnhealthyForPDRestart(), "for PD, cells may lack replicas")
 	}
 }
 
 func TestLeaderCount(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
-	v := SettledFakes(c).Observe(c, PDState(c, Stores(3), changeFirstCell(func(c *pdapi.Cell) { c.Leader = nil })))
+	v := Settled(c).Observe(c, PDState(c, Stores(3), changeFirstCell(func(c *pdapi.Cell) { c.Leader = nil })))
 	all := 0
 	for id := range uint64(5) {
 		all += v.LeaderCount(id)
@@ -148,11 +150,11 @@ func TestStoreInPod(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
 	dead := Store(9, 1)
 	dead.State = pdapi.Tombstone
-	v := SettledFakes(c).Observe(c, PDState(c, Stores(3), changePDState(func(s *pdstate.Snapshot) { s.Stores = append([]pdapi.Store{dead}, s.Stores...) })))
+	v := Settled(c).Observe(c, PDState(c, Stores(3), changePDState(func(s *pdstate.Snapshot) { s.Stores = append([]pdapi.Store{dead}, s.Stores...) })))
 	s := v.Store.Named("demo-store-1").Store
 	require.NotNil(t, s)
 	assert.EqualValues(t, 2, s.ID, "not the tombstone that was there before")
 	assert.Nil(t, v.Store.Named("demo-store-7").Store)
 	assert.Nil(t, v.Store.Named("").Store)
-	assert.Nil(t, SettledFakes(c).Observe(c, nil).Store.Named("demo-store-1").Store)
+	assert.Nil(t, Settled(c).Observe(c, nil).Store.Named("demo-store-1").Store)
 }

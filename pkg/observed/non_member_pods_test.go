@@ -11,7 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
@@ -23,7 +23,7 @@ func TestNonMemberPods(t *testing.T) {
 			p.OwnerReferences = []metav1.OwnerReference{{Kind: "StatefulSet", Name: controller, UID: "x", Controller: new(true)}}
 		}
 	}
-	v := NewFakes(
+	v := NewFakeDependencies(
 		Pod(c, naming.PD, 0, Ready), Pod(c, naming.Store, 0, Ready, of("demo-store")), Pod(c, naming.Proxy, 0, Ready),
 		Pod(c, naming.PD, 1, Ready, Named("x-1")),
 		Pod(c, naming.Store, 1, Ready, of("other")),

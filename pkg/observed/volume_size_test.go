@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
@@ -46,7 +46,7 @@ func TestNeedsRemount(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			c := Cluster("demo", Bootstrapped)
-			f := SettledFakes(c)
+			f := Settled(c)
 			f.Add(claimWith(Claim(c, naming.Store, 1, grown(test.ago)), test.has), Pod(c, naming.Store, 1, Ready, Age(test.pod)))
 			v := f.Observe(c, nil)
 			assert.Equal(t, test.want, v.Store.Member(1).NeedsRemount)

@@ -4,6 +4,9 @@
 package sim
 
 import (
+	"cmp"
+	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -13,6 +16,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/watch"
 )
 
 // The functions below are for simulations of the rest of Kubernetes. They access the stored objects directly,
@@ -30,6 +35,28 @@ func (a *API) ChangesAfter(after int) []Event {
 	a.history.mu.Lock()
 	defer a.history.mu.Unlock()
 	return slices.Clone(a.history.events[from:])
+}
+
+// Cache holds objects without watching them.
+type Cache interface {
+	// Show adds or updates an object, and Hide deletes it.
+	Show(runtime.Object) error
+	Hide(runtime.Object) error
+}
+
+// Replay passes all changes after a version to a cache, and advances the version.
+func (a *API) Replay(version *int, to Cache) error {
+	for _, e := range a.ChangesAfter(*version) {
+		pass := to.Show
+		if e.Type == watch.Deleted {
+			pass = to.Hide
+		}
+		if err := pass(e.Object); err != nil {
+			return err
+		}
+		*version = e.Version
+	}
+	return nil
 }
 
 // PauseWatches holds back all watch events until ResumeWatches, so that several writes become visible
@@ -77,6 +104,18 @@ func ReadAll[T any, P objectPointer[T]](a *API, namespace string) []P {
 	return out
 }
 
+// Objects returns all stored objects of Kubernetes' own kinds, in any order. They must not be modified.
+func (a *API) Objects() []runtime.Object {
+	s := a.kube.objectStore
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	var out []runtime.Object
+	for _, objects := range s.objects {
+		out = slices.AppendSeq(out, maps.Values(objects))
+	}
+	return out
+}
+
 // Create stores a new object.
 func (a *API) Create(o runtime.Object) {
 	t, gvr := a.trackerOf(o)
@@ -93,6 +132,19 @@ func (a *API) SetClock(now func() time.Time) { a.kube.now, a.cells.now = now, no
 func (a *API) Load(o runtime.Object) error {
 	t, gvr := a.trackerOf(o)
 	return t.load(gvr, o.DeepCopyObject())
+}
+
+// Put stores an object as it is, in place of any object with its name. The object gets a new version, and a UID if it
+// has none.
+func (a *API) Put(o runtime.Object) {
+	t, gvr := a.trackerOf(o)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	m, version := mustAccess(o), t.history.nextVersion()
+	m.SetUID(cmp.Or(m.GetUID(), types.UID(fmt.Sprintf("uid-%d", version))))
+	m.SetResourceVersion(strconv.Itoa(version))
+	_, err := t.get(gvr, m.GetNamespace(), m.GetName())
+	must(t.put(gvr, o, err != nil))
 }
 
 // Replace stores a changed copy of an existing object, unless nothing differs. spec says whether the

@@ -75,6 +75,7 @@ func (w *World) runPod(p *corev1.Pod) {
 	case !w.isNodeAlive(p.Spec.NodeName):
 	case p.DeletionTimestamp != nil:
 		w.terminatePod(p)
+	case w.Unstartable[p.Name]:
 	default:
 		w.runContainer(p)
 	}

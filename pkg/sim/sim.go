@@ -47,6 +47,8 @@ type World struct {
 	PDIsolated bool
 	// IsStarved reports whether a pod's probe fails for lack of CPU although its program serves. Nil means never.
 	IsStarved func(*corev1.Pod) bool
+	// Unstartable holds the names of pods whose containers the kubelet does not start.
+	Unstartable map[string]bool
 	// GrowthNeedsRemount makes file systems grow only when they are mounted again.
 	GrowthNeedsRemount bool
 
@@ -112,7 +114,7 @@ func New(api *API, nodes int) *World {
 func newWorld(api *API, cluster types.NamespacedName, now func() time.Time) *World {
 	api.EnableGracefulDeletion()
 	return &World{
-		API: api, ReportViolation: func(string, ...any) {},
+		API: api, Unstartable: map[string]bool{}, ReportViolation: func(string, ...any) {},
 		now: now, namespace: cluster.Namespace, cluster: cluster.Name, defaultClass: Class,
 		nodes: map[string]*node{}, disks: map[types.UID]*disk{}, processes: map[string]*process{},
 		startedMembers: map[uint64]bool{}, podsByIP: map[string]string{}, overrides: map[string]http.Handler{}, nextStart: map[string]time.Time{},

@@ -26,6 +26,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	"github.com/deepfabric/elasticell-operator/pkg/client/clientset/versioned"
+	"github.com/deepfabric/elasticell-operator/pkg/controller"
 	"github.com/deepfabric/elasticell-operator/pkg/controller/cellcluster"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
@@ -52,7 +53,7 @@ type operator struct {
 	stop            func()
 }
 
-// ObserveSync implements cellcluster.Metrics.
+// ObserveSync implements controller.Metrics.
 func (o *operator) ObserveSync(_ time.Duration, result string) {
 	o.syncs.Add(1)
 	if result == "error" {
@@ -73,7 +74,7 @@ func startOperator(t *testing.T, ns string) *operator {
 	client, err := kubernetes.NewForConfig(builtin)
 	require.NoError(t, err)
 	events, stopEvents := newEventRecorder(t, client)
-	c, err := cellcluster.New(cellcluster.Options{
+	c, err := controller.NewRunner(controller.Options{
 		Kube: client, Cells: cells, Events: events,
 		PD:               pdapi.NewFactory(pdapi.Options{Transport: env.nodes}),
 		LauncherImage:    launcherImage,
@@ -82,7 +83,7 @@ func startOperator(t *testing.T, ns string) *operator {
 		LabelDelay:       labelsAfter,
 		Poll:             pdstate.Options{BusyInterval: pollBusy, IdleInterval: pollIdle},
 		Metrics:          o,
-	})
+	}, cellcluster.NewController)
 	require.NoError(t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	require.NoError(t, c.Start(ctx))

@@ -14,7 +14,6 @@ import (
 	storagev1 "k8s.io/api/storage/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/watch"
 	clocktesting "k8s.io/utils/clock/testing"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
@@ -140,14 +139,7 @@ func (s *stage) step() {
 	s.t.Helper()
 	s.clock.Step(time.Second)
 	s.world.Step()
-	for _, e := range s.world.API.ChangesAfter(s.shown) {
-		s.shown = e.Version
-		show := s.operator.Show
-		if e.Type == watch.Deleted {
-			show = s.operator.Hide
-		}
-		require.NoError(s.t, show(e.Object))
-	}
+	require.NoError(s.t, s.world.API.Replay(&s.shown, s.operator))
 	_, _ = s.operator.Sync(s.t.Context(), s.world.Cluster()) // it tries again
 }
 

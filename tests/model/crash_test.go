@@ -36,3 +36,28 @@ func TestCrashAtEachWrite(t *testing.T) {
 		c.logSummary()
 	})
 }
+
+// TestCrashAtEachWrite tries only a share of its schedules in a quick run. The basic changes get all of them.
+func TestBasicChangesSurviveCrashes(t *testing.T) {
+	for _, w := range []*Workload{
+		newEdit("pd 3 to 4", nil, pdReplicas(4)),
+		newEdit("pd 4 to 3", pdReplicas(4), pdReplicas(3)),
+		newEdit("pd 1 to 2", pdReplicas(1), pdReplicas(2)),
+		newEdit("new pd image", nil, pdImage("pd:2")),
+		newEdit("store 4 to 3", specWith(storeReplicas(4), reclaimVolumes), storeReplicas(3)),
+		newEdit("store 3 to 4", nil, storeReplicas(4)),
+		newEdit("new store image", nil, storeImage("store:2")),
+		replacedPD(),
+		replacedStore(),
+	} {
+		t.Run(w.Name, func(t *testing.T) {
+			t.Parallel()
+			c := newCampaign(t, "crash", w, 1)
+			for _, x := range c.undisturbed.Writes {
+				if !x.isOfStatus() { // a crash before a write is a crash after the previous write
+					c.try(atWrite("after", x.N, CrashAfter))
+				}
+			}
+		})
+	}
+}

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"github.com/deepfabric/elasticell-operator/pkg/controller"
 	"github.com/deepfabric/elasticell-operator/pkg/controller/cellcluster"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
@@ -39,13 +40,13 @@ func (r *Run) startOperator() *operator {
 	r.operators++
 	o := &operator{run: r, number: r.operators, done: make(chan struct{})}
 	kube, cells := r.API.Connect(sim.Link{Sight: r.sight(), Intercept: o.handleRequest})
-	c, err := cellcluster.New(cellcluster.Options{
+	c, err := controller.NewRunner(controller.Options{
 		Kube: kube, Cells: cells, Events: eventRecorder{o},
 		PD: pdapi.NewFactory(pdapi.Options{Transport: r.World.Connect(o.interceptPD)}),
 		// A single worker and no jitter keep runs reproducible.
 		LauncherImage: launcherImage, ClusterResources: true, Workers: 1,
 		Poll: pdstate.Options{IdleInterval: 30 * time.Second, BusyInterval: time.Second, Jitter: -1},
-	})
+	}, cellcluster.NewController)
 	require.NoError(r.T, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	o.cancel = cancel

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	ct "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	ct "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 )
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	"github.com/deepfabric/elasticell-operator/pkg/control"
+	"github.com/deepfabric/elasticell-operator/pkg/controller"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/suspension"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
@@ -39,7 +40,7 @@ type PendingOperation struct {
 func Explain(ctx context.Context, v *observed.Cluster) (Explanation, error) {
 	var e Explanation
 	var errs []error
-	managers, _ := newManagers(control.DryRun(), defaultLabelDelay)
+	managers, _ := newManagers(control.DryRun(), controller.DefaultLabelDelay)
 	staleOwner := v.ObjectWithStaleOwner()
 	switch {
 	case v.Object.DeletionTimestamp != nil:

@@ -4,92 +4,126 @@
 package cellcluster
 
 import (
-	"context"
-	"errors"
+	"net/http"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	ct "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
-	"github.com/deepfabric/elasticell-operator/pkg/manager"
+	"github.com/deepfabric/elasticell-operator/pkg/controller"
+	ct "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
-	"github.com/deepfabric/elasticell-operator/pkg/observed"
+	"github.com/deepfabric/elasticell-operator/pkg/sim"
 )
 
-// Before each sync, Explain says what the sync then does and reports. What it names as unmet is what holds an operation
-// up.
+// In each second of several operations, Explain says what the sync then finds and does.
 func TestExplainMatchesSync(t *testing.T) {
-	seen := map[string]bool{}
-	w := ct.NewWorld(t, func(w *ct.World) ct.Sync {
-		controls := w.Controls()
-		managers, _ := newManagers(controls, defaultLabelDelay)
-		deps := &manager.Deps{Controls: controls, NewClient: w.PDClient, Requeue: func(*observed.Cluster, time.Duration) {}}
-		operations := Operations()
-		return func(ctx context.Context, v *observed.Cluster) error {
-			e, err := Explain(ctx, v)
-			require.NoError(t, err)
-			var r manager.Result
-			errs := syncManagers(ctx, v, managers, &r)
-			if !r.Repairs {
-				errs = append(errs, manager.Advance(ctx, deps, v, operations, &r))
-			}
-			assert.Equal(t, r.Operation, e.Operation)
-			assert.Equal(t, r.Waits, e.Waits)
-			assert.Equal(t, r.Problems, e.Problems)
-			if len(e.Operations) > 0 {
-				next := e.Operations[0]
-				seen[next.Name] = true
-				if next.Action == "" && len(next.Unmet) > 0 {
-					assert.Contains(t, next.Message, next.Unmet[0])
-				}
-			}
-			return errors.Join(errs...)
+	synctest.Test(t, func(t *testing.T) {
+		w := newExplainedWorld(t)
+		edit := func(change func(*v1alpha1.CellClusterSpec)) {
+			next := w.cluster().DeepCopy()
+			change(&next.Spec)
+			w.API.Replace(next, true)
+			w.runUntilReady()
 		}
+		w.runUntilReady()
+		edit(func(s *v1alpha1.CellClusterSpec) { s.Store.Image, s.PD.Image = "store:2", "pd:2" })
+		edit(func(s *v1alpha1.CellClusterSpec) { s.Store.Replicas = 4 })
+		edit(func(s *v1alpha1.CellClusterSpec) { s.Store.Replicas = 3 })
+		claim := sim.Read[corev1.PersistentVolumeClaim](w.API, sim.Namespace, "data-demo-store-1").DeepCopy()
+		claim.Annotations[naming.AnnotationReplace] = "true"
+		w.API.Replace(claim, false)
+		w.runUntilReady()
+		assert.Subset(t, w.explained, []string{
+			"UpgradePD", "UpgradeStore", "RemoveStore", "FinishStoreRemoval",
+			"ReplaceStore", "FinishStoreReplacement", "RecreateStore",
+		})
 	})
-	w.Cluster.Spec.Store.Image, w.Cluster.Spec.PD.Image = "store:2", "pd:2"
-	w.RunUntil("all are upgraded", 600, w.IsSettled)
-	w.Cluster.Spec.Store.Replicas = 4
-	w.RunUntil("there are 4 stores", 100, w.IsSettled)
-	w.Cluster.Spec.Store.Replicas = 3
-	w.RunUntil("there are 3 stores", 600, w.IsSettled)
-	claim := w.Claim(naming.Store, 1).DeepCopy()
-	claim.Annotations[naming.AnnotationReplace] = "true"
-	w.Claims.Add(claim)
-	w.RunUntil("the store is replaced", 600, func() bool {
-		now := w.Claim(naming.Store, 1)
-		return now != nil && now.UID != claim.UID && w.IsSettled()
+}
+
+// explainedWorld compares each sync in a simulated world with its explanation.
+type explainedWorld struct {
+	*sim.World
+	t        *testing.T
+	operator *Stepper
+	shown    int // version of the last change that the operator has seen
+	// explained holds the names of the operations that have had their turn.
+	explained []string
+}
+
+func newExplainedWorld(t *testing.T) *explainedWorld {
+	w := &explainedWorld{World: sim.New(sim.NewAPI(), 5), t: t}
+	w.API.Create(clusterWithoutDefaults(sim.Cluster))
+	var err error
+	w.operator, err = NewStepper(controller.Options{
+		Kube: w.API.Kube, Cells: w.API.Cells, Events: &ct.Events{}, LauncherImage: ct.LauncherImage,
+		PD: w.PDClients(func(h http.Handler) http.Handler { return h }),
 	})
-	for _, name := range []string{"UpgradePD", "UpgradeStore", "RemoveStore", "FinishStoreRemoval", "ReplaceStore", "FinishStoreReplacement", "RecreateStore"} {
-		assert.True(t, seen[name], name)
+	require.NoError(t, err)
+	return w
+}
+
+func (w *explainedWorld) cluster() *v1alpha1.CellCluster {
+	return sim.Read[v1alpha1.CellCluster](w.API, sim.Namespace, sim.Cluster)
+}
+
+func (w *explainedWorld) runUntilReady() {
+	for second := 0; second < 5 || !meta.IsStatusConditionTrue(w.cluster().Status.Conditions, v1alpha1.ConditionReady); second++ {
+		require.Less(w.t, second, 600, w.cluster().Status.Message)
+		w.Step()
+		time.Sleep(sim.StepDuration)
+		w.compareSync()
+	}
+}
+
+func (w *explainedWorld) compareSync() {
+	t, ctx, operator := w.t, w.t.Context(), w.operator.controller
+	require.NoError(t, w.API.Replay(&w.shown, w.operator))
+	operator.poller.PollNow(ctx, w.Cluster().String())
+	c := operator.observe(ctx, w.cluster())
+	e, err := Explain(ctx, c)
+	require.NoError(t, err)
+	r, _ := operator.sync(ctx, w.Cluster()) // the next sync retries what fails
+	assert.Equal(t, r.Operation, e.Operation)
+	assert.Equal(t, r.Waits, e.Waits)
+	assert.Equal(t, r.Problems, e.Problems)
+	if len(e.Operations) == 0 {
+		return
+	}
+	next := e.Operations[0]
+	w.explained = append(w.explained, next.Name)
+	if next.Action == "" && len(next.Unmet) > 0 {
+		assert.Contains(t, next.Message, next.Unmet[0])
 	}
 }
 
 // A cluster that the operator leaves alone has no operation, and the status says why.
 func TestExplainStandstill(t *testing.T) {
-	explain := func(change func(c *v1alpha1.CellCluster, f *ct.Fakes)) Explanation {
+	explain := func(change func(c *v1alpha1.CellCluster, f *ct.FakeDependencies)) Explanation {
 		c := ct.Cluster("demo", ct.Bootstrapped)
-		f := ct.SettledFakes(c)
+		f := ct.Settled(c)
 		f.Add(ct.Pod(c, naming.Store, 1, ct.Ready, ct.Outdated))
 		change(c, f)
 		e, err := Explain(t.Context(), f.Observe(c, ct.PDState(c, ct.Stores(3))))
 		require.NoError(t, err)
 		return e
 	}
-	assert.Len(t, explain(func(*v1alpha1.CellCluster, *ct.Fakes) {}).Operations, 1)
+	assert.Len(t, explain(func(*v1alpha1.CellCluster, *ct.FakeDependencies) {}).Operations, 1)
 
-	e := explain(func(c *v1alpha1.CellCluster, _ *ct.Fakes) { c.Spec.Paused = true })
+	e := explain(func(c *v1alpha1.CellCluster, _ *ct.FakeDependencies) { c.Spec.Paused = true })
 	assert.Empty(t, e.Operations)
 	assert.Equal(t, v1alpha1.PhasePaused, e.Status.Phase)
 
-	e = explain(func(c *v1alpha1.CellCluster, _ *ct.Fakes) { ct.BeingDeleted(c) })
+	e = explain(func(c *v1alpha1.CellCluster, _ *ct.FakeDependencies) { ct.BeingDeleted(c) })
 	assert.Empty(t, e.Operations)
 	assert.Equal(t, v1alpha1.PhaseDeleting, e.Status.Phase)
 
-	e = explain(func(c *v1alpha1.CellCluster, _ *ct.Fakes) { c.Status.ClusterID = "c2" })
+	e = explain(func(c *v1alpha1.CellCluster, _ *ct.FakeDependencies) { c.Status.ClusterID = "c2" })
 	assert.Empty(t, e.Operations)
 	assert.Contains(t, e.Status.Message, "PD has lost its data")
 }
@@ -97,10 +131,10 @@ func TestExplainStandstill(t *testing.T) {
 // Pods that Kubernetes refuses are explained by the events among the objects.
 func TestObserveRefusedPod(t *testing.T) {
 	c := ct.Cluster("demo", ct.Bootstrapped)
-	f := ct.SettledFakes(c)
+	f := ct.Settled(c)
 	f.Pods.Remove(f.Pods.Get(ct.Namespace, "demo-store-2"))
 	event := &corev1.Event{Message: "create Pod demo-store-2 in StatefulSet demo-store failed error: exceeded quota"}
-	v, err := ObserveObjects(Options{ClusterResources: true}, c, append(f.Objects(), event), ct.PDState(c, ct.Stores(3)), ct.Now())
+	v, err := ObserveObjects(controller.Options{ClusterResources: true}, c, append(f.Objects(), event), ct.PDState(c, ct.Stores(3)), ct.Now())
 	require.NoError(t, err)
 	e, err := Explain(t.Context(), v)
 	require.NoError(t, err)

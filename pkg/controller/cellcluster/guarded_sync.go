@@ -26,7 +26,7 @@ const syncLimit = time.Minute
 // guardedSync runs a sync with a time limit and recovers from panics. Whatever is wrong with a cluster, it
 // neither blocks a worker for ever nor ends the process.
 func (c *Controller) guardedSync(ctx context.Context, k types.NamespacedName) (requeueAfter time.Duration, err error) {
-	if !c.sources.hasSynced(c.sources.scope(k.Namespace)) {
+	if !c.Informers.HasSynced(k.Namespace) {
 		return cacheRetryDelay, nil // the caches of another namespace were filled first, and Run has started
 	}
 	timeoutCtx, cancel := context.WithTimeoutCause(ctx, syncLimit, fmt.Errorf("the sync took longer than %v", syncLimit))
@@ -45,7 +45,7 @@ func (c *Controller) guardedSync(ctx context.Context, k types.NamespacedName) (r
 // reportPanic reports a panic during a sync by an Event and in the status. It leaves the rest of the status
 // alone, since computing that may be what panicked.
 func (c *Controller) reportPanic(ctx context.Context, k types.NamespacedName, panicked *panics.Panic) error {
-	object := c.sources.Cluster(k)
+	object := c.Informers.Cluster(k)
 	if object == nil {
 		return nil
 	}
@@ -61,5 +61,5 @@ func (c *Controller) reportPanic(ctx context.Context, k types.NamespacedName, pa
 	if equality.Semantic.DeepEqual(next.Status, object.Status) {
 		return nil
 	}
-	return c.controls.Clusters.UpdateStatus(ctx, next)
+	return c.Controls.CellClusterControl.UpdateStatus(ctx, next)
 }

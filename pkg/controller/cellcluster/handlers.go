@@ -4,9 +4,7 @@
 package cellcluster
 
 import (
-	"context"
 	"errors"
-	"io"
 	"maps"
 	"slices"
 	"time"
@@ -15,14 +13,11 @@ import (
 	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/cache"
-	"k8s.io/klog/v2"
 
-	"github.com/deepfabric/elasticell-operator/pkg/internal/panics"
+	"github.com/deepfabric/elasticell-operator/pkg/controller"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
@@ -31,87 +26,36 @@ const eventBatchDelay = 20 * time.Millisecond
 
 // addHandlers registers the handlers that turn events into keys of the queue.
 func (c *Controller) addHandlers() error {
-	for _, x := range c.sources.scopes {
-		c.addHandler(&x.registrations, x.cells.Deepfabric().V1alpha1().CellClusters().Informer(), specChanged, c.enqueueCluster)
-		c.addHandler(&x.registrations, x.kube.Apps().V1().StatefulSets().Informer(), specChanged, c.enqueueOwner)
-		c.addHandler(&x.registrations, x.kube.Apps().V1().Deployments().Informer(), deploymentChanged, c.enqueueOwner)
-		c.addHandler(&x.registrations, x.kube.Autoscaling().V2().HorizontalPodAutoscalers().Informer(), autoscalerChanged, c.enqueueOwner)
-		c.addHandler(&x.registrations, x.budgets.Policy().V1().PodDisruptionBudgets().Informer(), specChanged, c.enqueueBudget)
-		c.addHandler(&x.registrations, x.kube.Networking().V1().NetworkPolicies().Informer(), specChanged, c.enqueueOwner)
-		c.addHandler(&x.registrations, x.kube.Core().V1().Services().Informer(), anyChange, c.enqueueOwner)
-		c.addHandler(&x.registrations, x.kube.Core().V1().ConfigMaps().Informer(), anyChange, c.enqueueOwner)
-		c.addHandler(&x.registrations, x.kube.Core().V1().Pods().Informer(), anyChange, c.enqueueOwner)
-		c.addHandler(&x.registrations, x.kube.Core().V1().PersistentVolumeClaims().Informer(), anyChange, c.enqueueOwner)
+	type typed interface {
+		Informer() cache.SharedIndexInformer
 	}
-	if c.sources.shared != nil {
-		c.addHandler(&c.sources.common, c.sources.shared.Core().V1().Nodes().Informer(), nodeChanged, c.enqueueNode)
-		c.addHandler(&c.sources.common, c.sources.shared.Core().V1().Nodes().Informer(), labelsChanged, c.enqueueOnDomainChange)
-		c.addHandler(&c.sources.common, c.sources.shared.Core().V1().PersistentVolumes().Informer(), anyChange, c.enqueueVolume)
-		c.addHandler(&c.sources.common, c.sources.shared.Storage().V1().StorageClasses().Informer(), anyChange, c.enqueueAll)
+	on := func(i typed, matters func(old, new metav1.Object) bool, enqueue func(metav1.Object)) controller.Handler {
+		return controller.Handler{Informer: i.Informer(), Matters: matters, Enqueue: enqueue}
 	}
-	return c.handlerErr
-}
-
-// addHandler calls enqueue for additions, deletions and updates that matter.
-func (c *Controller) addHandler(r *registrations, informer cache.SharedIndexInformer, matters func(old, new metav1.Object) bool, enqueue func(metav1.Object)) {
-	registration, err := informer.AddEventHandler(cache.ResourceEventHandlerFuncs{
-		AddFunc: func(o any) { handleSafely(func() { withObject(o, enqueue) }) },
-		UpdateFunc: func(old, new any) {
-			handleSafely(func() {
-				o, errOld := meta.Accessor(old)
-				n, errNew := meta.Accessor(new)
-				if errOld == nil && errNew == nil && o.GetResourceVersion() != n.GetResourceVersion() && matters(o, n) {
-					enqueue(n)
-					if o.GetLabels()[naming.LabelInstance] != n.GetLabels()[naming.LabelInstance] {
-						enqueue(o) // also tells the cluster that has lost the object
-					}
-				}
-			})
-		},
-		DeleteFunc: func(o any) {
-			handleSafely(func() {
-				withObject(o, c.consistency.ClearObject)
-				withObject(o, enqueue)
-			})
-		},
-	})
-	if err == nil {
-		err = informer.SetWatchErrorHandlerWithContext(c.watchErrorHandler(r.namespace))
+	var errs []error
+	for _, x := range c.Informers.Scopes {
+		errs = append(errs, c.Informers.AddHandlers(x,
+			on(x.Cells.Deepfabric().V1alpha1().CellClusters(), specChanged, c.enqueueCluster),
+			on(x.Kube.Apps().V1().StatefulSets(), specChanged, c.enqueueOwner),
+			on(x.Kube.Apps().V1().Deployments(), deploymentChanged, c.enqueueOwner),
+			on(x.Kube.Autoscaling().V2().HorizontalPodAutoscalers(), autoscalerChanged, c.enqueueOwner),
+			on(x.Budgets.Policy().V1().PodDisruptionBudgets(), specChanged, c.enqueueBudget),
+			on(x.Kube.Networking().V1().NetworkPolicies(), specChanged, c.enqueueOwner),
+			on(x.Kube.Core().V1().Services(), anyChange, c.enqueueOwner),
+			on(x.Kube.Core().V1().ConfigMaps(), anyChange, c.enqueueOwner),
+			on(x.Kube.Core().V1().Pods(), anyChange, c.enqueueOwner),
+			on(x.Kube.Core().V1().PersistentVolumeClaims(), anyChange, c.enqueueOwner),
+		))
 	}
-	if err != nil {
-		c.handlerErr = err
-		return
+	if shared := c.Informers.Shared; shared != nil {
+		errs = append(errs, c.Informers.AddHandlers(nil,
+			on(shared.Core().V1().Nodes(), nodeChanged, c.enqueueNode),
+			on(shared.Core().V1().Nodes(), labelsChanged, c.enqueueOnDomainChange),
+			on(shared.Core().V1().PersistentVolumes(), anyChange, c.enqueueVolume),
+			on(shared.Storage().V1().StorageClasses(), anyChange, c.enqueueAll),
+		))
 	}
-	r.synced = append(r.synced, registration.HasSynced)
-}
-
-// handleSafely handles an event and recovers from panics. A panic loses the event, but does not end the
-// process.
-func handleSafely(handle func()) {
-	err := panics.Recover(func() error { handle(); return nil })
-	if panicked := (*panics.Panic)(nil); errors.As(err, &panicked) {
-		klog.ErrorS(err, "Event handler panicked; the event is lost", "stack", panicked.Stack)
-	}
-}
-
-// watchErrorHandler reports lists and watches that fail. The informers retry them for ever, with growing
-// delays.
-func (c *Controller) watchErrorHandler(namespace string) cache.WatchErrorHandlerWithContext {
-	return func(ctx context.Context, r *cache.Reflector, err error) {
-		if c.options.WatchFailed != nil && !apierrors.IsResourceExpired(err) && !apierrors.IsGone(err) && !errors.Is(err, io.EOF) {
-			c.options.WatchFailed(namespace)
-		}
-		cache.DefaultWatchErrorHandler(ctx, r, err)
-	}
-}
-
-func withObject(o any, enqueue func(metav1.Object)) {
-	if tombstone, ok := o.(cache.DeletedFinalStateUnknown); ok {
-		o = tombstone.Obj
-	}
-	if m, err := meta.Accessor(o); err == nil {
-		enqueue(m)
-	}
+	return errors.Join(errs...)
 }
 
 func anyChange(metav1.Object, metav1.Object) bool { return true }
@@ -185,19 +129,17 @@ func (c *Controller) enqueueBudget(budget metav1.Object) {
 		c.enqueueOwner(budget)
 		return
 	}
-	for _, o := range c.sources.scope(budget.GetNamespace()).cells.Deepfabric().V1alpha1().CellClusters().Informer().GetStore().List() {
-		withObject(o, func(cluster metav1.Object) {
-			if cluster.GetNamespace() == budget.GetNamespace() {
-				c.enqueueCluster(cluster)
-			}
-		})
+	for _, cluster := range c.Informers.Clusters() {
+		if cluster.Namespace == budget.GetNamespace() {
+			c.enqueueCluster(cluster)
+		}
 	}
 }
 
 // enqueueNode enqueues the clusters that have pods on a node.
 func (c *Controller) enqueueNode(node metav1.Object) {
-	for _, x := range c.sources.scopes {
-		for _, o := range x.kube.Core().V1().Pods().Informer().GetStore().List() {
+	for _, x := range c.Informers.Scopes {
+		for _, o := range x.Kube.Core().V1().Pods().Informer().GetStore().List() {
 			if p, ok := o.(*corev1.Pod); ok && p.Spec.NodeName == node.GetName() {
 				c.enqueueOwner(p)
 			}
@@ -212,19 +154,22 @@ func (c *Controller) enqueueVolume(o metav1.Object) {
 		return
 	}
 	ref := volume.Spec.ClaimRef
-	x := c.sources.scope(ref.Namespace)
-	if x == nil {
-		return
-	}
-	if claim := objectOrNil(x.kube.Core().V1().PersistentVolumeClaims().Lister().PersistentVolumeClaims(ref.Namespace).Get(ref.Name)); claim != nil {
+	if claim := c.Informers.Claim(ref.Namespace, ref.Name); claim != nil {
 		c.enqueueOwner(claim)
 	}
 }
 
 func (c *Controller) enqueueAll(metav1.Object) {
-	for _, x := range c.sources.scopes {
-		for _, o := range x.cells.Deepfabric().V1alpha1().CellClusters().Informer().GetStore().List() {
-			withObject(o, c.enqueueCluster)
-		}
+	for _, cluster := range c.Informers.Clusters() {
+		c.enqueueCluster(cluster)
+	}
+}
+
+func labelsChanged(old, new metav1.Object) bool { return !maps.Equal(old.GetLabels(), new.GetLabels()) }
+
+// enqueueOnDomainChange enqueues all clusters when the number of zones or nodes to spread over has changed.
+func (c *Controller) enqueueOnDomainChange(o metav1.Object) {
+	if c.Informers.RecountDomains() {
+		c.enqueueAll(o)
 	}
 }

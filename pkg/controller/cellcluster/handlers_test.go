@@ -14,10 +14,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/tools/cache"
 
 	"github.com/deepfabric/elasticell-operator/pkg/control"
-	ct "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	ct "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
@@ -97,10 +96,10 @@ func enqueuedClusters(t *testing.T, do func(c *Controller)) []string {
 		c := newIdleController(t)
 		for _, cluster := range []string{"demo", "other"} {
 			x := ct.Cluster(cluster)
-			must(t, c.sources.scope("").cells.Deepfabric().V1alpha1().CellClusters().Informer().GetStore().Add(x))
-			must(t, c.sources.scope("").kube.Core().V1().Pods().Informer().GetStore().Add(ct.Pod(x, naming.Store, 0, ct.OnNode("node-of-"+cluster))))
-			must(t, c.sources.scope("").kube.Core().V1().Pods().Informer().GetStore().Add(ct.Pod(x, naming.Store, 1, ct.OnNode("shared"))))
-			must(t, c.sources.scope("").kube.Core().V1().PersistentVolumeClaims().Informer().GetStore().Add(ct.Claim(x, naming.Store, 0)))
+			must(t, c.Informers.Scope("").Cells.Deepfabric().V1alpha1().CellClusters().Informer().GetStore().Add(x))
+			must(t, c.Informers.Scope("").Kube.Core().V1().Pods().Informer().GetStore().Add(ct.Pod(x, naming.Store, 0, ct.OnNode("node-of-"+cluster))))
+			must(t, c.Informers.Scope("").Kube.Core().V1().Pods().Informer().GetStore().Add(ct.Pod(x, naming.Store, 1, ct.OnNode("shared"))))
+			must(t, c.Informers.Scope("").Kube.Core().V1().PersistentVolumeClaims().Informer().GetStore().Add(ct.Claim(x, naming.Store, 0)))
 		}
 		do(c)
 		time.Sleep(eventBatchDelay)
@@ -135,12 +134,7 @@ func TestEnqueue(t *testing.T) {
 				c.enqueueOwner(pod)
 			}
 		}, []string{"ns/demo"}},
-		"an object of nobody": {func(c *Controller) { c.enqueueOwner(&corev1.Pod{}) }, nil},
-		"a tombstone": {func(c *Controller) {
-			withObject(cache.DeletedFinalStateUnknown{Key: "ns/demo-pd-0", Obj: pod}, c.enqueueOwner)
-		}, []string{"ns/demo"}},
-		"a tombstone of nothing":          {func(c *Controller) { withObject(cache.DeletedFinalStateUnknown{Key: "x"}, c.enqueueOwner) }, nil},
-		"something that is no object":     {func(c *Controller) { withObject("x", c.enqueueOwner) }, nil},
+		"an object of nobody":             {func(c *Controller) { c.enqueueOwner(&corev1.Pod{}) }, nil},
 		"a node":                          {func(c *Controller) { c.enqueueNode(ct.Node("node-of-demo")) }, []string{"ns/demo"}},
 		"a node of two":                   {func(c *Controller) { c.enqueueNode(ct.Node("shared")) }, []string{"ns/demo", "ns/other"}},
 		"a node of none":                  {func(c *Controller) { c.enqueueNode(ct.Node("x")) }, nil},
@@ -161,15 +155,15 @@ func TestCacheLookup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newIdleController(t)
 		k := types.NamespacedName{Namespace: "ns", Name: "demo"}
-		kube := c.sources.scope("").kube
+		kube := c.Informers.Scope("").Kube
 		meta := metav1.ObjectMeta{Namespace: "ns", Name: "x"}
 		cluster := ct.Cluster("demo")
-		must(t, c.sources.scope("").cells.Deepfabric().V1alpha1().CellClusters().Informer().GetStore().Add(cluster))
+		must(t, c.Informers.Scope("").Cells.Deepfabric().V1alpha1().CellClusters().Informer().GetStore().Add(cluster))
 		must(t, kube.Core().V1().Services().Informer().GetStore().Add(&corev1.Service{ObjectMeta: meta}))
 		must(t, kube.Core().V1().ConfigMaps().Informer().GetStore().Add(&corev1.ConfigMap{ObjectMeta: meta}))
 		must(t, kube.Core().V1().Pods().Informer().GetStore().Add(&corev1.Pod{ObjectMeta: meta}))
 		must(t, kube.Core().V1().PersistentVolumeClaims().Informer().GetStore().Add(&corev1.PersistentVolumeClaim{ObjectMeta: meta}))
-		find := c.sources.cacheLookup(k)
+		find := c.Informers.CacheLookup(k)
 		assert.Equal(t, cluster, find(refOf("CellCluster", "demo")))
 		for _, kind := range []string{"Service", "ConfigMap", "Pod", "PersistentVolumeClaim"} {
 			assert.NotNil(t, find(refOf(kind, "x")), kind)

@@ -20,7 +20,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	ct "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	"github.com/deepfabric/elasticell-operator/pkg/controller"
+	ct "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
@@ -92,7 +93,7 @@ func runController(t *testing.T, c *Controller) {
 	go func() {
 		defer close(done)
 		defer c.queue.ShutDown()
-		if c.Start(ctx) == nil {
+		if c.Informers.Start(ctx) == nil {
 			c.Run(ctx)
 		}
 	}()
@@ -115,7 +116,7 @@ func TestMissingNamespace(t *testing.T) {
 		}
 		return do()
 	}})
-	c, err := New(Options{Kube: api.Kube, Cells: api.Cells, Events: &ct.Events{}, PD: ct.FarmPDFactory(pdsim.NewFarm()),
+	c, err := newTestController(controller.Options{Kube: api.Kube, Cells: api.Cells, Events: &ct.Events{}, PD: ct.FarmPDFactory(pdsim.NewFarm()),
 		LauncherImage: ct.LauncherImage, Namespaces: []string{ct.Namespace, "gone"}, WatchFailed: func(namespace string) {
 			if namespace == "gone" {
 				refused.Add(1)
@@ -138,7 +139,7 @@ func TestMissingNamespace(t *testing.T) {
 		}
 	}
 	require.Eventually(t, made(ct.Namespace), time.Minute, 10*time.Millisecond, "nothing is done in the namespace that is there")
-	assert.True(t, c.Ready())
+	assert.True(t, c.Informers.Ready())
 	assert.False(t, made("gone")())
 	assert.NotZero(t, refused.Load())
 	assert.Zero(t, others.Load())
@@ -163,7 +164,7 @@ func (f *panickingManager) Problems(*observed.Cluster) manager.Result { return m
 func TestPanicIsIsolated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		api, events := sim.NewAPI(), &ct.Events{}
-		c, err := New(Options{Kube: api.Kube, Cells: api.Cells, Events: events, PD: ct.FarmPDFactory(pdsim.NewFarm()), LauncherImage: ct.LauncherImage, Workers: 1})
+		c, err := newTestController(controller.Options{Kube: api.Kube, Cells: api.Cells, Events: events, PD: ct.FarmPDFactory(pdsim.NewFarm()), LauncherImage: ct.LauncherImage, Workers: 1})
 		require.NoError(t, err)
 		fault := &panickingManager{}
 		c.managers = append([]manager.Manager{fault}, c.managers...)

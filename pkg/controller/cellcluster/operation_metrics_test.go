@@ -15,7 +15,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	ct "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	"github.com/deepfabric/elasticell-operator/pkg/controller"
+	ct "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
@@ -49,18 +50,18 @@ func TestRecordOperation(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			h := &fakeOperationMetrics{}
-			c := &Controller{options: Options{Operations: h}}
-			c.recordOperation(types.NamespacedName{Name: "demo"}, ct.NewFakes().Observe(ct.Cluster("demo"), nil), &test.result, test.err)
+			c := &Controller{Dependencies: &controller.Dependencies{Options: controller.Options{Operations: h}}}
+			c.recordOperation(types.NamespacedName{Name: "demo"}, ct.NewFakeDependencies().Observe(ct.Cluster("demo"), nil), &test.result, test.err)
 			assert.Equal(t, fmt.Sprint(test.want), fmt.Sprint(*h))
 		})
 	}
-	(&Controller{}).recordOperation(types.NamespacedName{}, nil, &manager.Result{}, nil) // without metrics
+	(&Controller{Dependencies: &controller.Dependencies{}}).recordOperation(types.NamespacedName{}, nil, &manager.Result{}, nil) // without metrics
 }
 
 // PD has no news while a new cluster waits for pods, so PD is not polled often.
 func TestNeedsPodsFirst(t *testing.T) {
 	fresh := ct.Cluster("demo")
-	pods := func(f *ct.Fakes, component naming.Component, ready, all int32) {
+	pods := func(f *ct.FakeDependencies, component naming.Component, ready, all int32) {
 		for i := range all {
 			how := ct.Running
 			if i < ready {
@@ -88,7 +89,7 @@ func TestNeedsPodsFirst(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			f := ct.NewFakes()
+			f := ct.NewFakeDependencies()
 			f.ApplyWorkloads(withDefaults(fresh))
 			if !test.proxies {
 				f.Deployments.Remove(f.Deployments.Get(ct.Namespace, "demo-proxy"))

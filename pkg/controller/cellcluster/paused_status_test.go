@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	ct "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	ct "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
@@ -24,31 +24,31 @@ func TestPausedStatus(t *testing.T) {
 	was.Generation = 4
 	state := ct.PDState(was, ct.Stores(3))
 	written := func(r manager.Result) manager.Result { r.SpecApplied = true; return r }
-	ready := ComputeStatus(ct.SettledFakes(was).Observe(was, state), written(manager.Result{}), was.Status)
-	half := ComputeStatus(ct.SettledFakes(was).Observe(was, state), written(resultWithWait("RollingUpdate", "store 1/3 upgraded")), was.Status)
+	ready := ComputeStatus(ct.Settled(was).Observe(was, state), written(manager.Result{}), was.Status)
+	half := ComputeStatus(ct.Settled(was).Observe(was, state), written(resultWithWait("RollingUpdate", "store 1/3 upgraded")), was.Status)
 	require.True(t, meta.IsStatusConditionTrue(ready.Conditions, v1alpha1.ConditionReady))
 	tests := map[string]struct {
 		before v1alpha1.CellClusterStatus
 		edit   func(*v1alpha1.CellClusterSpec)
-		stand  func(*ct.Fakes)
+		stand  func(*ct.FakeDependencies)
 		ready  metav1.ConditionStatus
 	}{
-		"nothing else is edited":         {ready, func(*v1alpha1.CellClusterSpec) {}, func(*ct.Fakes) {}, metav1.ConditionTrue},
-		"a new image":                    {ready, func(s *v1alpha1.CellClusterSpec) { s.Store.Image = "new" }, func(*ct.Fakes) {}, metav1.ConditionTrue},
-		"more stores":                    {ready, func(s *v1alpha1.CellClusterSpec) { s.Store.Replicas = 5 }, func(*ct.Fakes) {}, metav1.ConditionTrue},
-		"fewer PDs":                      {ready, func(s *v1alpha1.CellClusterSpec) { s.PD.Replicas = 1 }, func(*ct.Fakes) {}, metav1.ConditionTrue},
-		"more proxies":                   {ready, func(s *v1alpha1.CellClusterSpec) { s.Proxy.Replicas = new(int32(5)) }, func(*ct.Fakes) {}, metav1.ConditionTrue},
-		"a pod fails":                    {ready, func(*v1alpha1.CellClusterSpec) {}, func(f *ct.Fakes) { f.Add(ct.Pod(was, naming.PD, 0, ct.Running)) }, metav1.ConditionFalse},
-		"a StatefulSet is gone":          {ready, func(*v1alpha1.CellClusterSpec) {}, func(f *ct.Fakes) { f.StatefulSets.Remove(f.StatefulSets.Get("ns", "demo-pd")) }, metav1.ConditionTrue},
-		"it was not ready, and is again": {half, func(*v1alpha1.CellClusterSpec) {}, func(*ct.Fakes) {}, metav1.ConditionTrue},
-		"it was not ready, and is not":   {half, func(s *v1alpha1.CellClusterSpec) { s.Store.Replicas = 4 }, func(*ct.Fakes) {}, metav1.ConditionFalse},
+		"nothing else is edited":         {ready, func(*v1alpha1.CellClusterSpec) {}, func(*ct.FakeDependencies) {}, metav1.ConditionTrue},
+		"a new image":                    {ready, func(s *v1alpha1.CellClusterSpec) { s.Store.Image = "new" }, func(*ct.FakeDependencies) {}, metav1.ConditionTrue},
+		"more stores":                    {ready, func(s *v1alpha1.CellClusterSpec) { s.Store.Replicas = 5 }, func(*ct.FakeDependencies) {}, metav1.ConditionTrue},
+		"fewer PDs":                      {ready, func(s *v1alpha1.CellClusterSpec) { s.PD.Replicas = 1 }, func(*ct.FakeDependencies) {}, metav1.ConditionTrue},
+		"more proxies":                   {ready, func(s *v1alpha1.CellClusterSpec) { s.Proxy.Replicas = new(int32(5)) }, func(*ct.FakeDependencies) {}, metav1.ConditionTrue},
+		"a pod fails":                    {ready, func(*v1alpha1.CellClusterSpec) {}, func(f *ct.FakeDependencies) { f.Add(ct.Pod(was, naming.PD, 0, ct.Running)) }, metav1.ConditionFalse},
+		"a StatefulSet is gone":          {ready, func(*v1alpha1.CellClusterSpec) {}, func(f *ct.FakeDependencies) { f.StatefulSets.Remove(f.StatefulSets.Get("ns", "demo-pd")) }, metav1.ConditionTrue},
+		"it was not ready, and is again": {half, func(*v1alpha1.CellClusterSpec) {}, func(*ct.FakeDependencies) {}, metav1.ConditionTrue},
+		"it was not ready, and is not":   {half, func(s *v1alpha1.CellClusterSpec) { s.Store.Replicas = 4 }, func(*ct.FakeDependencies) {}, metav1.ConditionFalse},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			c := was.DeepCopy()
 			c.Generation, c.Spec.Paused, c.Status = 6, true, test.before
 			test.edit(&c.Spec)
-			f := ct.SettledFakes(was)
+			f := ct.Settled(was)
 			test.stand(f)
 			s := ComputeStatus(f.Observe(c, state), manager.Result{}, c.Status)
 			assert.EqualValues(t, 4, s.ObservedGeneration)
@@ -73,7 +73,7 @@ func TestPausedStatus(t *testing.T) {
 // A cluster that was created paused has never been ready.
 func TestCreatedPausedStatus(t *testing.T) {
 	c := ct.Cluster("demo", ct.Paused)
-	s := ComputeStatus(ct.NewFakes().Observe(c, nil), manager.Result{}, c.Status)
+	s := ComputeStatus(ct.NewFakeDependencies().Observe(c, nil), manager.Result{}, c.Status)
 	assert.Zero(t, s.ObservedGeneration)
 	assert.False(t, meta.IsStatusConditionTrue(s.Conditions, v1alpha1.ConditionReady))
 	assert.True(t, meta.IsStatusConditionTrue(s.Conditions, v1alpha1.ConditionPaused))

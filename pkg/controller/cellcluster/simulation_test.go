@@ -14,7 +14,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	ct "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	"github.com/deepfabric/elasticell-operator/pkg/controller"
+	ct "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/sim"
 	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
@@ -50,10 +51,19 @@ func simulate(t *testing.T, do func(s *simulation), prepare ...func(s *simulatio
 	})
 }
 
+func newTestController(o controller.Options) (*Controller, error) {
+	deps, err := controller.NewDependencies(o)
+	if err != nil {
+		return nil, err
+	}
+	c, err := NewController(deps)
+	return c.(*Controller), err
+}
+
 // startController starts a controller. Calling it again after stopController restarts the operator.
 func (s *simulation) startController() {
 	s.t.Helper()
-	c, err := New(Options{
+	c, err := newTestController(controller.Options{
 		Kube: s.Kube, Cells: s.Cells, Events: s.events, PD: ct.FarmPDFactory(s.farm),
 		LauncherImage: ct.LauncherImage, ClusterResources: true, ReadKeys: s.readKeys,
 	})
@@ -63,7 +73,7 @@ func (s *simulation) startController() {
 	go func() {
 		defer close(done)
 		defer c.queue.ShutDown() // in case Run is never reached
-		if c.Start(ctx) == nil {
+		if c.Informers.Start(ctx) == nil {
 			c.Run(ctx)
 		}
 	}()

@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	ct "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	ct "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/controller/prober"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 )
@@ -43,7 +43,7 @@ func TestStalled(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			c := ct.Cluster("demo", ct.Bootstrapped)
-			v := ct.SettledFakes(c).Observe(c, ct.PDState(c, ct.Stores(3)))
+			v := ct.Settled(c).Observe(c, ct.PDState(c, ct.Stores(3)))
 			before := ComputeStatus(v, problem, c.Status)
 			assert.False(t, meta.IsStatusConditionTrue(before.Conditions, v1alpha1.ConditionStalled))
 			later := *v
@@ -63,7 +63,7 @@ func TestStalled(t *testing.T) {
 func TestStalledGeneration(t *testing.T) {
 	c := ct.Cluster("demo", ct.Bootstrapped)
 	c.Generation = 4
-	f, state := ct.SettledFakes(c), ct.PDState(c, ct.Stores(3))
+	f, state := ct.Settled(c), ct.PDState(c, ct.Stores(3))
 	applied := ComputeStatus(f.Observe(c, state), manager.Result{SpecApplied: true}, c.Status)
 	c.Generation = 5
 	v := f.Observe(c, state)
@@ -93,7 +93,7 @@ func TestStalledGeneration(t *testing.T) {
 func TestFirstStatus(t *testing.T) {
 	c := ct.Cluster("demo")
 	c.Status.ObservedGeneration = -1
-	s := ComputeStatus(ct.NewFakes().Observe(c, nil), resultWithProblem("x"), c.Status)
+	s := ComputeStatus(ct.NewFakeDependencies().Observe(c, nil), resultWithProblem("x"), c.Status)
 	assert.EqualValues(t, -1, s.ObservedGeneration)
 	for _, x := range s.Conditions {
 		assert.GreaterOrEqual(t, x.ObservedGeneration, int64(0), x.Type)
@@ -103,7 +103,7 @@ func TestFirstStatus(t *testing.T) {
 // Clients get no answers although all members look well. That is a problem, and the cluster is not Ready.
 func TestUnansweredRequests(t *testing.T) {
 	c := ct.Cluster("demo", ct.Bootstrapped)
-	v := ct.SettledFakes(c).Observe(c, ct.PDState(c, ct.Stores(3)))
+	v := ct.Settled(c).Observe(c, ct.PDState(c, ct.Stores(3)))
 	v.Serving = &prober.State{Message: "no store leads the cell of key a"}
 	for name, test := range map[string]struct {
 		result manager.Result

@@ -17,7 +17,8 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	ct "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	"github.com/deepfabric/elasticell-operator/pkg/controller"
+	ct "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
@@ -63,17 +64,19 @@ func conditionSummary(s *v1alpha1.CellClusterStatus) map[string]string {
 func TestPhasesAndConditions(t *testing.T) {
 	fresh, old := ct.Cluster("demo"), ct.Cluster("demo", ct.Bootstrapped)
 	all := ct.PDState(old, ct.Stores(3))
-	without := func(change func(f *ct.Fakes)) *ct.Fakes {
-		f := ct.SettledFakes(old)
+	without := func(change func(f *ct.FakeDependencies)) *ct.FakeDependencies {
+		f := ct.Settled(old)
 		change(f)
 		return f
 	}
-	unready := func(component naming.Component) *ct.Fakes {
-		return without(func(f *ct.Fakes) { f.Add(ct.Pod(old, component, 0, ct.Running, withSettledName(component, 0))) })
+	unready := func(component naming.Component) *ct.FakeDependencies {
+		return without(func(f *ct.FakeDependencies) {
+			f.Add(ct.Pod(old, component, 0, ct.Running, withSettledName(component, 0)))
+		})
 	}
 	tests := map[string]struct {
 		cluster *v1alpha1.CellCluster
-		fakes   *ct.Fakes
+		fakes   *ct.FakeDependencies
 		state   *pdstate.Snapshot
 		result  manager.Result
 		phase   v1alpha1.Phase
@@ -82,59 +85,59 @@ func TestPhasesAndConditions(t *testing.T) {
 		ready, available, progressing string
 		more                          map[string]string
 	}{
-		"nothing yet": {cluster: fresh, fakes: ct.NewFakes(), result: resultWithWait("WaitingForPD", "waiting for PD"),
+		"nothing yet": {cluster: fresh, fakes: ct.NewFakeDependencies(), result: resultWithWait("WaitingForPD", "waiting for PD"),
 			phase: "Creating", message: "waiting for PD", ready: "False/MembersNotReady", available: "False/MembersNotReady", progressing: "True/WaitingForPD"},
 		"bootstrapped, no proxies yet": {cluster: old, state: all, result: resultWithWait("WaitingForStores", "proxies wait"),
-			fakes: without(func(f *ct.Fakes) {
+			fakes: without(func(f *ct.FakeDependencies) {
 				f.Deployments.Remove(f.Deployments.Get("ns", "demo-proxy"))
 				f.Pods.Remove(f.Pods.Get("ns", "demo-proxy-7d9f-0"))
 				f.Pods.Remove(f.Pods.Get("ns", "demo-proxy-7d9f-1"))
 			}),
 			phase: "Creating", message: "proxies wait", ready: "False/MembersNotReady", available: "False/MembersNotReady", progressing: "True/WaitingForStores"},
-		"settled": {cluster: old, fakes: ct.SettledFakes(old), state: all,
+		"settled": {cluster: old, fakes: ct.Settled(old), state: all,
 			phase: "Normal", ready: "True/AsExpected", available: "True/AsExpected", progressing: "False/Settled"},
 		"a pod is not ready": {cluster: old, fakes: unready(naming.PD), state: all, result: resultWithWait("WaitingForPods", "2 of 3 pd pods are ready"),
 			phase: "Repair", message: "2 of 3 pd pods are ready", ready: "False/MembersNotReady", available: "True/AsExpected", progressing: "True/WaitingForPods"},
 		"something is broken": {cluster: old, fakes: unready(naming.Store), state: all, result: resultWithProblem("pod demo-store-0 crashes"),
 			phase: "Degraded", message: "pod demo-store-0 crashes", ready: "False/MembersNotReady", available: "True/AsExpected", progressing: "True/Scaling",
 			more: map[string]string{"Degraded": "True/PodFailing"}},
-		"all ready and something is wrong": {cluster: old, fakes: ct.SettledFakes(old), state: all, result: resultWithProblem("x"),
+		"all ready and something is wrong": {cluster: old, fakes: ct.Settled(old), state: all, result: resultWithProblem("x"),
 			phase: "Degraded", message: "x", ready: "False/PodFailing", available: "True/AsExpected", progressing: "True/Scaling",
 			more: map[string]string{"Degraded": "True/PodFailing"}},
-		"an upgrade": {cluster: old, fakes: ct.SettledFakes(old), state: all, result: resultWithOperation(manager.RollingUpdate),
+		"an upgrade": {cluster: old, fakes: ct.Settled(old), state: all, result: resultWithOperation(manager.RollingUpdate),
 			phase: "Upgrade", message: "restarting pod demo-pd-2", ready: "False/WaitingForPods", available: "True/AsExpected", progressing: "True/RollingUpdate"},
-		"scaling": {cluster: old, fakes: ct.SettledFakes(old), state: all, result: resultWithOperation(manager.Scaling),
+		"scaling": {cluster: old, fakes: ct.Settled(old), state: all, result: resultWithOperation(manager.Scaling),
 			phase: "Scale", message: "restarting pod demo-pd-2", ready: "False/WaitingForPods", available: "True/AsExpected", progressing: "True/Scaling"},
-		"a drained node": {cluster: old, fakes: ct.SettledFakes(old), state: all, result: resultWithDrain(),
+		"a drained node": {cluster: old, fakes: ct.Settled(old), state: all, result: resultWithDrain(),
 			phase: "Degraded", message: "another budget covers the pod", ready: "True/AsExpected", available: "True/AsExpected", progressing: "True/NodeDrain",
 			more: map[string]string{"Degraded": "True/EvictionRefused"}},
-		"a repair": {cluster: old, fakes: ct.SettledFakes(old), state: all, result: resultWithWait("Repairing", "restarting"),
+		"a repair": {cluster: old, fakes: ct.Settled(old), state: all, result: resultWithWait("Repairing", "restarting"),
 			phase: "Repair", message: "restarting", ready: "False/Repairing", available: "True/AsExpected", progressing: "True/Repairing"},
-		"paused": {cluster: ct.Cluster("demo", ct.Bootstrapped, ct.Paused, withObservedGeneration), fakes: ct.SettledFakes(old), state: all,
+		"paused": {cluster: ct.Cluster("demo", ct.Bootstrapped, ct.Paused, withObservedGeneration), fakes: ct.Settled(old), state: all,
 			phase: "Paused", ready: "True/AsExpected", available: "True/AsExpected", progressing: "False/Paused", more: map[string]string{"Paused": "True/Paused"}},
-		"being deleted": {cluster: ct.Cluster("demo", ct.Bootstrapped, ct.BeingDeleted), fakes: ct.SettledFakes(old), state: nil,
+		"being deleted": {cluster: ct.Cluster("demo", ct.Bootstrapped, ct.BeingDeleted), fakes: ct.Settled(old), state: nil,
 			phase: "Deleting", ready: "True/AsExpected", available: "Unknown/PDUnknown", progressing: "True/Deleting"},
-		"PD is silent": {cluster: old, fakes: ct.SettledFakes(old), state: ct.PDState(old, ct.Stores(3), ct.Unreachable),
+		"PD is silent": {cluster: old, fakes: ct.Settled(old), state: ct.PDState(old, ct.Stores(3), ct.Unreachable),
 			phase: "Normal", ready: "True/AsExpected", available: "Unknown/PDUnknown", progressing: "False/Settled"},
 		"no proxy is ready": {cluster: old, state: all, phase: "Normal", ready: "False/MembersNotReady", available: "False/MembersNotReady", progressing: "False/Settled",
-			fakes: without(func(f *ct.Fakes) {
+			fakes: without(func(f *ct.FakeDependencies) {
 				f.Add(ct.Pod(old, naming.Proxy, 0, ct.Running, withSettledName(naming.Proxy, 0)), ct.Pod(old, naming.Proxy, 1, ct.Running, withSettledName(naming.Proxy, 1)))
 			})},
-		"a pod too many": {cluster: old, fakes: without(func(f *ct.Fakes) { f.Add(ct.Pod(old, naming.Store, 3, ct.Ready)) }), state: all,
+		"a pod too many": {cluster: old, fakes: without(func(f *ct.FakeDependencies) { f.Add(ct.Pod(old, naming.Store, 3, ct.Ready)) }), state: all,
 			phase: "Normal", ready: "False/MembersNotReady", available: "True/AsExpected", progressing: "False/Settled"},
-		"a pod too many that is going": {cluster: old, fakes: without(func(f *ct.Fakes) { f.Add(ct.Pod(old, naming.Store, 3, ct.Ready, ct.Terminating)) }), state: all,
+		"a pod too many that is going": {cluster: old, fakes: without(func(f *ct.FakeDependencies) { f.Add(ct.Pod(old, naming.Store, 3, ct.Ready, ct.Terminating)) }), state: all,
 			phase: "Normal", ready: "True/AsExpected", available: "True/AsExpected", progressing: "False/Settled"},
-		"no proxy is wanted": {cluster: ct.Cluster("demo", ct.Bootstrapped, withoutProxies), fakes: ct.SettledFakes(ct.Cluster("demo", ct.Bootstrapped, withoutProxies)), state: all,
+		"no proxy is wanted": {cluster: ct.Cluster("demo", ct.Bootstrapped, withoutProxies), fakes: ct.Settled(ct.Cluster("demo", ct.Bootstrapped, withoutProxies)), state: all,
 			phase: "Normal", ready: "True/AsExpected", available: "True/AsExpected", progressing: "False/Settled"},
-		"one of three stores is silent": {cluster: old, fakes: ct.SettledFakes(old), state: ct.PDState(old, ct.Stores(3), ct.SetStore(2, ct.NotReporting)),
+		"one of three stores is silent": {cluster: old, fakes: ct.Settled(old), state: ct.PDState(old, ct.Stores(3), ct.SetStore(2, ct.NotReporting)),
 			phase: "Normal", ready: "True/AsExpected", available: "True/AsExpected", progressing: "False/Settled"},
-		"two of three stores are silent": {cluster: old, fakes: ct.SettledFakes(old), state: ct.PDState(old, ct.Stores(3), ct.SetStore(2, ct.NotReporting), ct.SetStore(1, ct.NotReporting)),
+		"two of three stores are silent": {cluster: old, fakes: ct.Settled(old), state: ct.PDState(old, ct.Stores(3), ct.SetStore(2, ct.NotReporting), ct.SetStore(1, ct.NotReporting)),
 			phase: "Normal", ready: "True/AsExpected", available: "False/StoreDown", progressing: "False/Settled"},
-		"the only replica is silent": {cluster: ct.Cluster("demo", ct.Bootstrapped, withOneReplica), fakes: ct.SettledFakes(old), state: ct.PDState(old, ct.Stores(3), ct.SetStore(2, ct.NotReporting), withoutCells),
+		"the only replica is silent": {cluster: ct.Cluster("demo", ct.Bootstrapped, withOneReplica), fakes: ct.Settled(old), state: ct.PDState(old, ct.Stores(3), ct.SetStore(2, ct.NotReporting), withoutCells),
 			phase: "Normal", ready: "True/AsExpected", available: "False/StoreDown", progressing: "False/Settled"},
-		"one of the two replicas that are left is silent": {cluster: old, fakes: ct.SettledFakes(old), state: ct.PDState(old, ct.Stores(3), ct.SetStore(3, func(s *pdapi.Store) { s.State = pdapi.Tombstone }), ct.SetStore(2, ct.NotReporting), withCellsOn(1, 2)),
+		"one of the two replicas that are left is silent": {cluster: old, fakes: ct.Settled(old), state: ct.PDState(old, ct.Stores(3), ct.SetStore(3, func(s *pdapi.Store) { s.State = pdapi.Tombstone }), ct.SetStore(2, ct.NotReporting), withCellsOn(1, 2)),
 			phase: "Normal", ready: "True/AsExpected", available: "False/StoreDown", progressing: "False/Settled"},
-		"two stores are silent that hold nothing": {cluster: old, fakes: ct.SettledFakes(old), state: ct.PDState(old, ct.Stores(3), ct.SetStore(3, ct.NotReporting), ct.SetStore(2, ct.NotReporting), withCellsOn(1)),
+		"two stores are silent that hold nothing": {cluster: old, fakes: ct.Settled(old), state: ct.PDState(old, ct.Stores(3), ct.SetStore(3, ct.NotReporting), ct.SetStore(2, ct.NotReporting), withCellsOn(1)),
 			phase: "Normal", ready: "True/AsExpected", available: "True/AsExpected", progressing: "False/Settled"},
 	}
 	for name, test := range tests {
@@ -169,7 +172,7 @@ func withoutProxies(c *v1alpha1.CellCluster) { c.Spec.Proxy.Replicas = new(int32
 
 func withOneReplica(c *v1alpha1.CellCluster) { c.Spec.PD.Config.MaxReplicas = new(int32(1)) }
 
-// withSettledName gives a pod its name from SettledFakes.
+// withSettledName gives a pod its name from Settled.
 func withSettledName(component naming.Component, ordinal int) ct.PodModifier {
 	if component == naming.Proxy {
 		return ct.Named([]string{"demo-proxy-7d9f-0", "demo-proxy-7d9f-1"}[ordinal])
@@ -179,7 +182,7 @@ func withSettledName(component naming.Component, ordinal int) ct.PodModifier {
 
 func TestComponentStatus(t *testing.T) {
 	c := ct.Cluster("demo", ct.Bootstrapped)
-	f := ct.SettledFakes(c)
+	f := ct.Settled(c)
 	f.Add(ct.Pod(c, naming.PD, 1, ct.Ready, ct.Outdated), ct.Pod(c, naming.Store, 2, ct.Running))
 	s := ComputeStatus(f.Observe(c, ct.PDState(c, ct.Stores(4), ct.SetStore(4, ct.InState(pdapi.Tombstone)), ct.SetStore(2, ct.InState(pdapi.Down)))), manager.Result{}, c.Status)
 
@@ -211,7 +214,7 @@ func selectorOf(c naming.Component) string {
 // The status keeps what must never be lost, and PD's last answer.
 func TestStatusKeepsKnownFacts(t *testing.T) {
 	c := ct.Cluster("demo")
-	f := ct.SettledFakes(c)
+	f := ct.Settled(c)
 	first := ComputeStatus(f.Observe(c, ct.PDState(c, ct.Stores(3))), manager.Result{}, v1alpha1.CellClusterStatus{})
 	assert.True(t, first.Bootstrapped)
 	assert.Equal(t, ct.ClusterID, first.ClusterID)
@@ -234,14 +237,14 @@ func TestStatusKeepsKnownFacts(t *testing.T) {
 	}
 	assert.Equal(t, ct.ClusterID, ComputeStatus(f.Observe(c, other), manager.Result{}, first).ClusterID, "another PD's id does not replace it")
 
-	none := ComputeStatus(ct.NewFakes().Observe(c, ct.PDState(c)), manager.Result{}, v1alpha1.CellClusterStatus{})
+	none := ComputeStatus(ct.NewFakeDependencies().Observe(c, ct.PDState(c)), manager.Result{}, v1alpha1.CellClusterStatus{})
 	assert.False(t, none.Bootstrapped)
 	assert.Empty(t, none.ClusterID, "before the bootstrap an id stands for no data")
 }
 
 func TestConditionTransitionTimes(t *testing.T) {
 	c := ct.Cluster("demo", ct.Bootstrapped)
-	v := ct.SettledFakes(c).Observe(c, ct.PDState(c, ct.Stores(3)))
+	v := ct.Settled(c).Observe(c, ct.PDState(c, ct.Stores(3)))
 	first := ComputeStatus(v, manager.Result{}, c.Status)
 	later := *v
 	later.Now = ct.Now().Add(10 * time.Second)
@@ -271,7 +274,7 @@ func TestConditionTransitionTimes(t *testing.T) {
 func TestEvenPDsAreAllowed(t *testing.T) {
 	for n, want := range map[int32]string{3: "", 4: "4 PDs tolerate the loss of 1, no more than 3 would", 2: "2 PDs tolerate the loss of 0, no more than 1 would"} {
 		c := ct.Cluster("demo", ct.Bootstrapped, func(c *v1alpha1.CellCluster) { c.Spec.PD.Replicas = n })
-		s := ComputeStatus(ct.SettledFakes(c).Observe(c, ct.PDState(c, ct.Stores(3))), manager.Result{}, c.Status)
+		s := ComputeStatus(ct.Settled(c).Observe(c, ct.PDState(c, ct.Stores(3))), manager.Result{}, c.Status)
 		ready := meta.FindStatusCondition(s.Conditions, v1alpha1.ConditionReady)
 		assert.Equal(t, metav1.ConditionTrue, ready.Status, ready.Message)
 		assert.Contains(t, ready.Message, want)
@@ -282,7 +285,7 @@ func TestEvenPDsAreAllowed(t *testing.T) {
 
 func TestOperationSince(t *testing.T) {
 	c := ct.Cluster("demo", ct.Bootstrapped)
-	v := ct.SettledFakes(c).Observe(c, ct.PDState(c, ct.Stores(3)))
+	v := ct.Settled(c).Observe(c, ct.PDState(c, ct.Stores(3)))
 	first := ComputeStatus(v, resultWithOperation(manager.Scaling), c.Status)
 	require.NotNil(t, first.Operation)
 	assert.Equal(t, ct.Now(), first.Operation.Since.UTC())
@@ -300,29 +303,29 @@ func TestOperationSince(t *testing.T) {
 // The status of an unchanged cluster stays the same as time passes. Otherwise each sync would write it.
 func TestStatusIsStable(t *testing.T) {
 	old := ct.Cluster("demo", ct.Bootstrapped)
-	outdated := func(f *ct.Fakes) {
+	outdated := func(f *ct.FakeDependencies) {
 		f.Add(ct.Pod(old, naming.PD, 0, ct.Ready, ct.Outdated), ct.Pod(old, naming.Store, 0, ct.Ready, ct.Outdated))
 	}
 	worlds := map[string]struct {
 		cluster *v1alpha1.CellCluster
-		fakes   *ct.Fakes
+		fakes   *ct.FakeDependencies
 		state   *pdstate.Snapshot
 	}{
-		"nothing":                      {ct.Cluster("demo"), ct.NewFakes(), nil},
-		"settled":                      {old, ct.SettledFakes(old), ct.PDState(old, ct.Stores(3))},
-		"PD never answered":            {old, ct.SettledFakes(old), nil},
-		"PD is away":                   {old, ct.SettledFakes(old), ct.PDState(old, ct.Stores(3), ct.Unreachable)},
-		"PD's answer is old":           {old, ct.SettledFakes(old), ct.PDState(old, ct.Stores(3), ct.Stale)},
-		"PD's leader is newly elected": {old, ct.SettledFakes(old), ct.PDState(old, ct.Stores(3), ct.NewlyElectedLeader)},
-		"a store is silent":            {old, ct.SettledFakes(old), ct.PDState(old, ct.Stores(3), ct.SetStore(1, ct.NotReporting))},
-		"a new one, PD leads":          {ct.Cluster("demo"), ct.SettledFakes(ct.Cluster("demo")), ct.PDState(old)},
-		"troubled pods": {old, func() *ct.Fakes {
-			f := ct.SettledFakes(old)
+		"nothing":                      {ct.Cluster("demo"), ct.NewFakeDependencies(), nil},
+		"settled":                      {old, ct.Settled(old), ct.PDState(old, ct.Stores(3))},
+		"PD never answered":            {old, ct.Settled(old), nil},
+		"PD is away":                   {old, ct.Settled(old), ct.PDState(old, ct.Stores(3), ct.Unreachable)},
+		"PD's answer is old":           {old, ct.Settled(old), ct.PDState(old, ct.Stores(3), ct.Stale)},
+		"PD's leader is newly elected": {old, ct.Settled(old), ct.PDState(old, ct.Stores(3), ct.NewlyElectedLeader)},
+		"a store is silent":            {old, ct.Settled(old), ct.PDState(old, ct.Stores(3), ct.SetStore(1, ct.NotReporting))},
+		"a new one, PD leads":          {ct.Cluster("demo"), ct.Settled(ct.Cluster("demo")), ct.PDState(old)},
+		"troubled pods": {old, func() *ct.FakeDependencies {
+			f := ct.Settled(old)
 			f.Add(ct.Pod(old, naming.PD, 0, ct.Crashing(1, "x")), ct.Pod(old, naming.Store, 1, ct.Unschedulable("no")), ct.Pod(old, naming.Store, 2))
 			return f
 		}(), ct.PDState(old, ct.Stores(3))},
-		"an upgrade":            {old, func() *ct.Fakes { f := ct.SettledFakes(old); outdated(f); return f }(), ct.PDState(old, ct.Stores(3))},
-		"an upgrade that waits": {old, func() *ct.Fakes { f := ct.SettledFakes(old); outdated(f); return f }(), ct.PDState(old, ct.Stores(3), ct.SetStore(1, ct.NotReporting))},
+		"an upgrade":            {old, func() *ct.FakeDependencies { f := ct.Settled(old); outdated(f); return f }(), ct.PDState(old, ct.Stores(3))},
+		"an upgrade that waits": {old, func() *ct.FakeDependencies { f := ct.Settled(old); outdated(f); return f }(), ct.PDState(old, ct.Stores(3), ct.SetStore(1, ct.NotReporting))},
 	}
 	for name, w := range worlds {
 		t.Run(name, func(t *testing.T) {
@@ -361,7 +364,7 @@ func newIdleController(t *testing.T) *Controller {
 	refuse := func(clienttesting.Action) (bool, runtime.Object, error) { return true, nil, errors.New("refused") }
 	api.Kube.PrependReactor("*", "*", refuse)
 	api.Cells.PrependReactor("*", "*", refuse)
-	c, err := New(Options{Kube: api.Kube, Cells: api.Cells, Events: &ct.Events{}, PD: ct.FarmPDFactory(pdsim.NewFarm()), LauncherImage: ct.LauncherImage, ClusterResources: true})
+	c, err := newTestController(controller.Options{Kube: api.Kube, Cells: api.Cells, Events: &ct.Events{}, PD: ct.FarmPDFactory(pdsim.NewFarm()), LauncherImage: ct.LauncherImage, ClusterResources: true})
 	require.NoError(t, err)
 	t.Cleanup(c.queue.ShutDown)
 	return c

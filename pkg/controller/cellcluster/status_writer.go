@@ -16,6 +16,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	"github.com/deepfabric/elasticell-operator/pkg/control"
+	"github.com/deepfabric/elasticell-operator/pkg/controller"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
 )
@@ -31,14 +32,14 @@ const (
 
 // statusWriter writes statuses that have changed, but not too often.
 type statusWriter struct {
-	control control.StatusWriter
+	control control.CellClusterControl
 	now     func() time.Time
 
 	mu   sync.Mutex
 	last map[types.NamespacedName]time.Time
 }
 
-func newStatusWriter(w control.StatusWriter, now func() time.Time) *statusWriter {
+func newStatusWriter(w control.CellClusterControl, now func() time.Time) *statusWriter {
 	return &statusWriter{control: w, now: now, last: map[types.NamespacedName]time.Time{}}
 }
 
@@ -107,7 +108,7 @@ const toleratedFailures = 2
 
 // reportFailure reports failed writes in the status, unless it already contains a problem.
 func reportFailure(r *manager.Result, err error, failures int) {
-	if err == nil || onlyConflicts(err) || len(r.Problems) > 0 || failures < toleratedFailures {
+	if err == nil || controller.OnlyConflicts(err) || len(r.Problems) > 0 || failures < toleratedFailures {
 		return
 	}
 	r.AddProblem(v1alpha1.ReasonWriteFailed, "%v", err)

@@ -17,7 +17,8 @@ import (
 	clocktesting "k8s.io/utils/clock/testing"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	ct "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	"github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	ct "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 )
 
@@ -26,21 +27,22 @@ var cellclusters = schema.GroupResource{Group: "deepfabric.com", Resource: "cell
 // statusFixture is a status writer with a cluster.
 type statusFixture struct {
 	*statusWriter
-	*ct.Fakes
-	clock  *clocktesting.FakePassiveClock
-	object *v1alpha1.CellCluster
+	*ct.FakeDependencies
+	clusters *controltest.FakeCellClusterControl
+	clock    *clocktesting.FakePassiveClock
+	object   *v1alpha1.CellCluster
 }
 
 func newStatusFixture(c *v1alpha1.CellCluster) *statusFixture {
 	clock := clocktesting.NewFakePassiveClock(ct.Now())
-	f := ct.SettledFakes(c)
-	return &statusFixture{statusWriter: newStatusWriter(f.Clusters, clock.Now), Fakes: f, clock: clock, object: c}
+	clusters := &controltest.FakeCellClusterControl{}
+	return &statusFixture{statusWriter: newStatusWriter(clusters, clock.Now), FakeDependencies: ct.Settled(c), clusters: clusters, clock: clock, object: c}
 }
 
 // write writes the status of a cluster with one wait, and updates the cached object.
 func (d *statusFixture) write(t *testing.T, message string) (time.Duration, bool) {
 	t.Helper()
-	before := d.Clusters.Count(ct.UpdateStatus)
+	before := len(d.clusters.Written)
 	v := d.Observe(d.object, ct.PDState(d.object, ct.Stores(3)))
 	var r manager.Result
 	if message != "" {
@@ -48,10 +50,10 @@ func (d *statusFixture) write(t *testing.T, message string) (time.Duration, bool
 	}
 	again, err := d.statusWriter.write(t.Context(), v, r, d.object)
 	require.NoError(t, err)
-	wrote := d.Clusters.Count(ct.UpdateStatus) > before
+	wrote := len(d.clusters.Written) > before
 	if wrote {
 		d.object = d.object.DeepCopy()
-		d.object.Status = d.Clusters.Status(d.object)
+		d.object.Status = d.clusters.Written[before]
 	}
 	return again, wrote
 }
@@ -134,7 +136,7 @@ func TestStatusWriteFailures(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			d := newStatusFixture(ct.Cluster("demo", ct.Bootstrapped))
-			d.Clusters.SetError(ct.UpdateStatus, test.err)
+			d.clusters.Err = test.err
 			v := d.Observe(d.object, ct.PDState(d.object, ct.Stores(3)))
 			_, err := d.statusWriter.write(t.Context(), v, manager.Result{}, d.object)
 			if test.told {
@@ -142,7 +144,7 @@ func TestStatusWriteFailures(t *testing.T) {
 			} else {
 				assert.NoError(t, err)
 			}
-			d.Clusters.SetError(ct.UpdateStatus, nil)
+			d.clusters.Err = nil
 			_, wrote := d.write(t, "")
 			assert.True(t, wrote, "a write that failed begins no pause")
 		})

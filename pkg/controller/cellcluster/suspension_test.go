@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	ct "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	ct "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
@@ -133,7 +133,7 @@ func TestSuspendedFromTheStart(t *testing.T) {
 // operator's chart goes by that.
 func TestSuspendedOverOldVolumes(t *testing.T) {
 	c := ct.Cluster("demo", func(c *v1alpha1.CellCluster) { c.Spec.Suspend = true })
-	f := ct.NewFakes(ct.Claim(c, naming.Store, 0))
+	f := ct.NewFakeDependencies(ct.Claim(c, naming.Store, 0))
 	s := ComputeStatus(f.Observe(c, nil), manager.Result{Phase: v1alpha1.PhaseSuspended}, c.Status)
 	assert.False(t, s.Bootstrapped)
 	assert.NotEmpty(t, s.Store.Storage)
@@ -156,7 +156,7 @@ func TestSuspendedClusterLosesVolume(t *testing.T) {
 // Nobody expects a waking cluster to serve already, unless a problem has kept it from that for long.
 func TestFailedWaking(t *testing.T) {
 	c := ct.Cluster("demo", ct.Bootstrapped)
-	f := ct.SettledFakes(c)
+	f := ct.Settled(c)
 	d := f.Deployments.Get(ct.Namespace, "demo-proxy").DeepCopy()
 	metav1.SetMetaDataAnnotation(&d.ObjectMeta, naming.AnnotationSuspended, "2")
 	d.Spec.Replicas = new(int32(0))

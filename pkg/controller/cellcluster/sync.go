@@ -43,12 +43,12 @@ const cacheRetryDelay = 250 * time.Millisecond
 //
 // sync returns what it has found. The next sync comes after RequeueAfter, or with a change if that is 0.
 func (c *Controller) sync(ctx context.Context, k types.NamespacedName) (manager.Result, error) {
-	object := c.sources.Cluster(k)
+	object := c.Informers.Cluster(k)
 	if object == nil {
 		c.forgetCluster(k)
 		return manager.Result{}, nil
 	}
-	if ready, ref := c.consistency.EnsureReady(k, c.sources.cacheLookup(k)); !ready {
+	if ready, ref := c.Consistency.EnsureReady(k, c.Informers.CacheLookup(k)); !ready {
 		klog.FromContext(ctx).V(4).Info("Waiting for the cache", "kind", ref.Kind, "object", ref.Name)
 		return manager.Result{RequeueAfter: cacheRetryDelay}, nil
 	}
@@ -169,13 +169,13 @@ func (c *Controller) advanceOperation(ctx context.Context, v *observed.Cluster, 
 	if r.Repairs {
 		return nil
 	}
-	return manager.Advance(ctx, c.deps, v, c.operations, r)
+	return manager.Advance(ctx, c.operationDeps, v, c.operations, r)
 }
 
 // reportContestedObjects reports who keeps changing the cluster's objects after the operator has corrected
 // them.
 func (c *Controller) reportContestedObjects(k types.NamespacedName, v *observed.Cluster, r *manager.Result) {
-	for _, x := range c.consistency.ContestedObjects(k) {
+	for _, x := range c.Consistency.ContestedObjects(k) {
 		remedy := "change the CellCluster instead"
 		if x.Kind == "Deployment" && !v.Object.Spec.Proxy.IsScaledExternally() {
 			remedy += "; to scale the proxies, omit spec.proxy.replicas"
@@ -188,7 +188,7 @@ func (c *Controller) reportContestedObjects(k types.NamespacedName, v *observed.
 // observe reads everything about a cluster once.
 func (c *Controller) observe(ctx context.Context, object *v1alpha1.CellCluster) *observed.Cluster {
 	k := object.Namespace + "/" + object.Name
-	v := c.options.observe(c.sources, object, c.poller.Get(k), c.clock.Now())
+	v := c.Observe(object, c.poller.Get(k), c.Clock.Now())
 	v.UncreatedPods = c.uncreatedPods.find(ctx, v)
 	if c.prober != nil {
 		v.Serving = c.prober.Get(k)
@@ -274,7 +274,7 @@ func needsPodsFirst(v *observed.Cluster) bool {
 func (c *Controller) forgetCluster(k types.NamespacedName) {
 	c.uids.Delete(k)
 	c.stopPolling(k)
-	c.consistency.Clear(k)
+	c.Consistency.Clear(k)
 	c.status.forget(k)
 	c.eventReporter.forget(k)
 	c.uncreatedPods.forget(k)

@@ -15,7 +15,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	ct "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	ct "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
 )
 

@@ -4,10 +4,6 @@
 package cellcluster
 
 import (
-	"context"
-	"errors"
-	"math/rand/v2"
-	"strings"
 	"testing"
 	"time"
 
@@ -18,60 +14,15 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	ct "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	ct "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
-	"github.com/deepfabric/elasticell-operator/pkg/observed"
-	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
 )
-
-// worldSync returns a sync of all managers and operations.
-func worldSync(w *ct.World) ct.Sync {
-	controls := w.Controls()
-	managers, _ := newManagers(controls, defaultLabelDelay)
-	deps := &manager.Deps{Controls: controls, NewClient: w.PDClient, Requeue: func(*observed.Cluster, time.Duration) {}}
-	operations := Operations()
-	return func(ctx context.Context, v *observed.Cluster) error {
-		var r manager.Result
-		errs := syncManagers(ctx, v, managers, &r)
-		if !r.Repairs {
-			errs = append(errs, manager.Advance(ctx, deps, v, operations, &r))
-		}
-		return errors.Join(errs...)
-	}
-}
-
-// However the clock jumps, restarts and removals begin only in a window, and all of them are carried out in the end.
-func TestUpdatesWhileClockJumps(t *testing.T) {
-	const half = 30 * time.Minute
-	for seed := range uint64(10) {
-		dice := rand.New(rand.NewPCG(seed, 0))
-		w := ct.NewWorld(t, worldSync, func(c *v1alpha1.CellCluster) { c.Spec.Store.Replicas = 4 })
-		w.Cluster.Spec.UpdatePolicy = &v1alpha1.UpdatePolicy{Windows: []v1alpha1.UpdateWindow{{Schedule: "0 * * * *", Duration: metav1.Duration{Duration: half}}}}
-		w.Cluster.Spec.PD.Image, w.Cluster.Spec.Store.Image, w.Cluster.Spec.Store.Replicas = "pd:2", "store:2", 3
-		leaving := map[uint64]bool{}
-		w.RunUntil("all is up to date", 4000, func() bool {
-			inWindow := w.Now().Minute() < 30
-			for _, write := range w.Writes() {
-				assert.False(t, strings.HasPrefix(write, "delete Pod") && !inWindow, "seed %d: %s at %v", seed, write, w.Now())
-			}
-			for _, s := range w.PD.StoreInfos() {
-				assert.False(t, s.State == pdapi.Down && !leaving[s.ID] && !inWindow, "seed %d: store %d is drained at %v", seed, s.ID, w.Now())
-				leaving[s.ID] = leaving[s.ID] || s.State == pdapi.Down
-			}
-			w.Reset()
-			if dice.IntN(20) == 0 {
-				w.AdvanceClock(time.Duration(dice.Int64N(int64(half))))
-			}
-			return w.IsSettled()
-		})
-	}
-}
 
 // A cluster whose updates wait is not ready, and nothing is wrong with it. The status says what waits for what.
 func TestStatusOfHeldUpdates(t *testing.T) {
 	c := ct.Cluster("demo", ct.Bootstrapped)
-	f, state := ct.SettledFakes(c), ct.PDState(c, ct.Stores(3))
+	f, state := ct.Settled(c), ct.PDState(c, ct.Stores(3))
 	for i := range int32(3) {
 		f.Add(ct.Pod(c, naming.Store, i, ct.Ready, ct.Outdated))
 	}

@@ -87,7 +87,7 @@ func (m *Manager) adoptOrphan(ctx context.Context, c *observed.Cluster, s Orphan
 		if pod == nil || pod.DeletionTimestamp != nil || !isPodOfSet(pod, s.Set) {
 			return nil
 		}
-		return restoreLabels(ctx, m, m.controls.Pods, c, "pod", pod, labels)
+		return restoreLabels(ctx, m, m.controls.PodControl, c, "pod", pod, labels)
 	}
 	claimName := naming.Claim(c.Object.Name, s.Set.Component, s.Ordinal)
 	claim, err := m.live.Claim(ctx, ns, claimName)
@@ -95,15 +95,15 @@ func (m *Manager) adoptOrphan(ctx context.Context, c *observed.Cluster, s Orphan
 		return fmt.Errorf("find volume claim %s: %w", claimName, err)
 	}
 	if claim != nil {
-		return restoreLabels(ctx, m, m.controls.Claims, c, "volume claim", claim, labels)
+		return restoreLabels(ctx, m, m.controls.PVCControl, c, "volume claim", claim, labels)
 	}
 	if s.Pod.Spec.NodeName != "" {
 		return nil // the pod has mounted its volume
 	}
-	if err := m.controls.Pods.Delete(ctx, s.Pod); err != nil {
+	if err := m.controls.PodControl.Delete(ctx, s.Pod); err != nil {
 		return fmt.Errorf("recreate pod %s, whose volume claim is gone: %w", s.Name, err)
 	}
-	m.controls.Events.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonRepairing,
+	m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonRepairing,
 		"Deleted pod %s, whose volume claim %s is gone; the StatefulSet recreates both", s.Name, claimName)
 	return nil
 }
@@ -117,7 +117,7 @@ func restoreLabels[T control.Object](ctx context.Context, m *Manager, patcher co
 	if err := patcher.PatchMetadata(ctx, o, control.Metadata{Labels: missing[0].Labels}); err != nil {
 		return err
 	}
-	m.controls.Events.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonRepairing,
+	m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonRepairing,
 		"Restored the labels of %s %s", kind, o.GetName())
 	return nil
 }

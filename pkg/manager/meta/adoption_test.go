@@ -15,7 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/meta"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
@@ -23,14 +23,14 @@ import (
 
 // hiddenObjects exist, but are missing from the caches.
 type hiddenObjects struct {
-	f      *Fakes
+	f      *FakeDependencies
 	pods   map[string]*corev1.Pod
 	claims map[string]*corev1.PersistentVolumeClaim
 	err    error
 	reads  int
 }
 
-func newHiddenObjects(f *Fakes) *hiddenObjects {
+func newHiddenObjects(f *FakeDependencies) *hiddenObjects {
 	return &hiddenObjects{f: f, pods: map[string]*corev1.Pod{}, claims: map[string]*corev1.PersistentVolumeClaim{}}
 }
 
@@ -66,7 +66,7 @@ func (h *hiddenObjects) hideClaim(name string, modify func(*corev1.PersistentVol
 
 func loseLabels(p *corev1.Pod) { p.Labels = map[string]string{"team": "data"} }
 
-func addWaitingPod(f *Fakes, age time.Duration) {
+func addWaitingPod(f *FakeDependencies, age time.Duration) {
 	p := Pod(Cluster("demo"), naming.Store, 1, Age(age), Unschedulable(`persistentvolumeclaim "data-demo-store-1" not found`))
 	f.Add(p)
 }
@@ -121,10 +121,10 @@ func TestAdoptOrphans(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := Cluster("demo", Bootstrapped, unreadyFor(test.since))
 			c.Status.ClusterID = "" // this test is not about IDs
-			f := SettledFakes(c)
+			f := Settled(c)
 			h := newHiddenObjects(f)
 			test.stand(h)
-			m := meta.NewManager(f.Controls(), h, labelDelay)
+			m := meta.NewManager(f.Controls, h, labelDelay)
 			v := f.Observe(c, PDState(c, Stores(3)))
 			r, err := m.Sync(t.Context(), v)
 			if h.err == nil {
@@ -155,10 +155,10 @@ func emptyAsNil(lines []string) []string {
 // A pod that lost its labels gets all of them back.
 func TestOrphanRegainsAllLabels(t *testing.T) {
 	c := Cluster("demo", Bootstrapped, unreadyFor(time.Minute))
-	f := SettledFakes(c)
+	f := Settled(c)
 	h := newHiddenObjects(f)
 	h.hidePod("demo-pd-2", loseLabels)
-	_, err := meta.NewManager(f.Controls(), h, labelDelay).Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
+	_, err := meta.NewManager(f.Controls, h, labelDelay).Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
 	require.NoError(t, err)
 	assert.Equal(t, map[string]string{"team": "data", naming.LabelName: naming.AppName, naming.LabelInstance: "demo",
 		naming.LabelComponent: "pd", naming.LabelManagedBy: naming.ManagedBy}, f.Pods.Get(Namespace, "demo-pd-2").Labels)
@@ -169,7 +169,7 @@ func TestOrphanRegainsAllLabels(t *testing.T) {
 func TestClaimHeldByFinalizer(t *testing.T) {
 	for _, since := range []time.Duration{10 * time.Second, 10 * time.Minute} {
 		c := Cluster("demo", Bootstrapped, unreadyFor(time.Second))
-		f := SettledFakes(c)
+		f := Settled(c)
 		f.Add(Claim(c, naming.Store, 1, func(p *corev1.PersistentVolumeClaim) {
 			at := metav1.NewTime(Now().Add(-since))
 			p.DeletionTimestamp, p.Annotations, p.Finalizers = &at, map[string]string{naming.AnnotationReplacing: "9"}, []string{"kubernetes.io/pvc-protection", "example.com/kept"}
@@ -189,7 +189,7 @@ func TestClaimHeldByFinalizer(t *testing.T) {
 
 // Without a StatefulSet, there is nothing to search for.
 func TestNoOrphansWithoutStatefulSet(t *testing.T) {
-	orphans, requeue := meta.DecideOrphans(NewFakes().Observe(Cluster("demo", unreadyFor(time.Hour)), nil))
+	orphans, requeue := meta.DecideOrphans(NewFakeDependencies().Observe(Cluster("demo", unreadyFor(time.Hour)), nil))
 	assert.Empty(t, orphans)
 	assert.Zero(t, requeue)
 }
@@ -201,7 +201,7 @@ func TestReportLostClaims(t *testing.T) {
 		lost(p)
 		p.Annotations = map[string]string{naming.AnnotationReplacing: "9"}
 	}
-	f := SettledFakes(c)
+	f := Settled(c)
 	f.Add(Claim(c, naming.Store, 1, lost), Claim(c, naming.PD, 0, replacing), Claim(c, naming.Store, 3, lost))
 	r, err := syncOnce(t, f, c)
 	require.NoError(t, err)

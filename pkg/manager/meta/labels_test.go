@@ -17,7 +17,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	"github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/meta"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
@@ -53,14 +54,14 @@ func (noHiddenObjects) Claim(context.Context, string, string) (*corev1.Persisten
 	return nil, nil
 }
 
-func syncOnce(t *testing.T, f *Fakes, c *v1alpha1.CellCluster, modify ...StateModifier) (manager.Result, error) {
+func syncOnce(t *testing.T, f *FakeDependencies, c *v1alpha1.CellCluster, modify ...StateModifier) (manager.Result, error) {
 	t.Helper()
 	state := PDState(c, append([]StateModifier{Stores(c.Spec.Store.Replicas)}, modify...)...)
-	return meta.NewManager(f.Controls(), noHiddenObjects{}, labelDelay).Sync(t.Context(), f.Observe(c, state))
+	return meta.NewManager(f.Controls, noHiddenObjects{}, labelDelay).Sync(t.Context(), f.Observe(c, state))
 }
 
 // addBoundVolume adds the volume of a claim.
-func addBoundVolume(f *Fakes, component naming.Component, ordinal int32, volume string) {
+func addBoundVolume(f *FakeDependencies, component naming.Component, ordinal int32, volume string) {
 	claim := f.Claims.Get(Namespace, naming.Claim("demo", component, ordinal)).DeepCopy()
 	claim.UID = "uid-of-claim"
 	f.Add(claim, &corev1.PersistentVolume{
@@ -72,7 +73,7 @@ func addBoundVolume(f *Fakes, component naming.Component, ordinal int32, volume 
 // All objects of a member get its ID, and none is written twice.
 func TestWriteIDLabels(t *testing.T) {
 	c := Cluster("demo", Bootstrapped, readyFor(time.Minute))
-	f := SettledFakes(c)
+	f := Settled(c)
 	addBoundVolume(f, naming.Store, 1, "pv-store-1")
 	r, err := syncOnce(t, f, c)
 	require.NoError(t, err)
@@ -132,7 +133,7 @@ func TestIDLabelsWait(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			c := Cluster("demo", append(test.cluster, func(c *v1alpha1.CellCluster) { c.Status.Bootstrapped = true })...)
-			f := SettledFakes(c)
+			f := Settled(c)
 			var modify []StateModifier
 			if test.state != nil {
 				modify = append(modify, test.state)
@@ -148,7 +149,7 @@ func TestIDLabelsWait(t *testing.T) {
 // A cluster that is never Ready has data too. Its claims must show that if the cluster is recreated.
 func TestLabelsOfNeverReadyCluster(t *testing.T) {
 	c := Cluster("demo", unreadyFor(time.Minute), func(c *v1alpha1.CellCluster) { c.Status.Bootstrapped = true })
-	f := SettledFakes(c)
+	f := Settled(c)
 	_, err := syncOnce(t, f, c)
 	require.NoError(t, err)
 	assert.NotEmpty(t, f.Claims.Get(Namespace, "data-demo-pd-0").Labels[naming.LabelMemberID])
@@ -158,7 +159,7 @@ func TestLabelsOfNeverReadyCluster(t *testing.T) {
 // Claims of members that were removed or replaced keep their IDs.
 func TestRemovedMembersKeepLabels(t *testing.T) {
 	c := Cluster("demo", Bootstrapped, readyFor(time.Minute))
-	f := SettledFakes(c)
+	f := Settled(c)
 	replacing := func(p *corev1.PersistentVolumeClaim) {
 		p.Annotations = map[string]string{naming.AnnotationReplacing: "9"}
 	}
@@ -176,18 +177,18 @@ func errorOf[T any](_ T, err error) error { return err }
 
 func TestFailedLabelWrites(t *testing.T) {
 	c := Cluster("demo", Bootstrapped, readyFor(time.Minute))
-	f := SettledFakes(c)
+	f := Settled(c)
 	addBoundVolume(f, naming.PD, 0, "pv-pd-0")
-	f.Volumes.SetError(Patch, apierrors.NewForbidden(schema.GroupResource{Resource: "persistentvolumes"}, "pv-pd-0", errors.New("no")))
-	m := meta.NewManager(f.Controls(), noHiddenObjects{}, labelDelay)
+	f.Volumes.SetError(controltest.Patch, apierrors.NewForbidden(schema.GroupResource{Resource: "persistentvolumes"}, "pv-pd-0", errors.New("no")))
+	m := meta.NewManager(f.Controls, noHiddenObjects{}, labelDelay)
 	for range 3 {
 		_, err := m.Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
 		require.NoError(t, err, "where volumes may only be read they go without")
 	}
-	assert.Equal(t, 1, f.Volumes.Count(Patch), "and nobody is asked again")
+	assert.Equal(t, 1, f.Volumes.Count(controltest.Patch), "and nobody is asked again")
 
-	f = SettledFakes(c)
-	f.Pods.SetError(Patch, errors.New("etcd is gone"))
+	f = Settled(c)
+	f.Pods.SetError(controltest.Patch, errors.New("etcd is gone"))
 	_, err := syncOnce(t, f, c)
 	assert.ErrorContains(t, err, "etcd is gone")
 	assert.Contains(t, f.Writes(), "patch PersistentVolumeClaim data-demo-pd-0", "the others are written all the same")

@@ -95,8 +95,8 @@ func (m *Manager) writeIDLabels(ctx context.Context, c *observed.Cluster, r *man
 		return nil
 	}
 	return errors.Join(
-		patchLabels(ctx, m.controls.Pods, labels.Pods),
-		patchLabels(ctx, m.controls.Claims, labels.Claims),
+		patchLabels(ctx, m.controls.PodControl, labels.Pods),
+		patchLabels(ctx, m.controls.PVCControl, labels.Claims),
 		m.labelVolumes(ctx, labels.Volumes),
 	)
 }
@@ -112,7 +112,7 @@ func patchLabels[T control.Object](ctx context.Context, patcher control.Patcher[
 // labelVolumes gives up for good if the operator may only read volumes.
 func (m *Manager) labelVolumes(ctx context.Context, list []LabelPatch[*corev1.PersistentVolume]) error {
 	for _, x := range list {
-		err := m.controls.Volumes.PatchMetadata(ctx, x.Object, control.Metadata{Labels: x.Labels})
+		err := m.controls.PVControl.PatchMetadata(ctx, x.Object, control.Metadata{Labels: x.Labels})
 		if apierrors.IsForbidden(err) {
 			m.volumesForbidden.Store(true)
 			return nil

@@ -32,17 +32,17 @@ func (m *Manager) Sync(ctx context.Context, c *observed.Cluster) (manager.Result
 	want, live := desired.NetworkPolicy(c.Object, c.OperatorNamespace), c.NetworkPolicy
 	switch {
 	case want != nil:
-		changed, err := m.controls.NetworkPolicies.Apply(ctx, want, live)
+		changed, err := m.controls.NetworkPolicyControl.Apply(ctx, want, live)
 		if changed && c.HasWorkload(naming.PD) {
-			m.controls.Events.Eventf(c.Object, corev1.EventTypeNormal, manager.EventApplied, "Updated NetworkPolicy %s to match the spec", want.Name)
+			m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, manager.EventApplied, "Updated NetworkPolicy %s to match the spec", want.Name)
 		}
 		manager.ReportNameConflict(&r, err)
 		return r, err
 	case live != nil && live.DeletionTimestamp == nil:
-		if err := m.controls.NetworkPolicies.Delete(ctx, live); err != nil {
+		if err := m.controls.NetworkPolicyControl.Delete(ctx, live); err != nil {
 			return r, err
 		}
-		m.controls.Events.Eventf(c.Object, corev1.EventTypeNormal, manager.EventApplied, "Deleted NetworkPolicy %s, since spec.networkPolicy.enabled is false", live.Name)
+		m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, manager.EventApplied, "Deleted NetworkPolicy %s, since spec.networkPolicy.enabled is false", live.Name)
 	}
 	return r, nil
 }

@@ -9,15 +9,15 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 )
 
 func TestSync(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
-	f := SettledFakes(c)
+	f := Settled(c)
 	sync := func() (writes, events []string) {
 		f.Reset()
-		r, err := NewManager(f.Controls()).Sync(t.Context(), f.Observe(c, nil))
+		r, err := NewManager(f.Controls).Sync(t.Context(), f.Observe(c, nil))
 		require.NoError(t, err)
 		assert.Empty(t, r)
 		return f.Writes(), f.Events.All()

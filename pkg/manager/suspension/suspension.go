@@ -216,7 +216,7 @@ func (m *Manager) stop(ctx context.Context, c *observed.Cluster, components []na
 		if err := m.stopComponent(ctx, c, component); err != nil {
 			return fmt.Errorf("suspend the cluster: %w", err)
 		}
-		m.controls.Events.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonSuspended, "Scaled %s to 0 to suspend the cluster", naming.Workload(c.Object.Name, component))
+		m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonSuspended, "Scaled %s to 0 to suspend the cluster", naming.Workload(c.Object.Name, component))
 	}
 	return nil
 }
@@ -228,7 +228,7 @@ func (m *Manager) stopComponent(ctx context.Context, c *observed.Cluster, compon
 			return err
 		}
 		remember(&want.ObjectMeta, c.ProxyReplicas())
-		_, err = m.controls.Deployments.Apply(ctx, want, c.Proxy.Deployment)
+		_, err = m.controls.DeploymentControl.Apply(ctx, want, c.Proxy.Deployment)
 		return err
 	}
 	s, newSet := &c.PD, desired.PDStatefulSet

@@ -15,7 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/member/pd"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/member/proxy"
@@ -33,22 +33,22 @@ func endingIn(d time.Duration) PodModifier {
 }
 
 // endPods removes the pods of some components, as their controllers do.
-func endPods(f *Fakes, components ...naming.Component) {
-	for _, p := range f.Pods.List(Namespace, "demo") {
+func endPods(f *FakeDependencies, components ...naming.Component) {
+	for _, p := range f.Pods.List(Namespace) {
 		if slices.Contains(components, naming.Component(p.Labels[naming.LabelComponent])) {
 			f.Pods.Remove(p)
 		}
 	}
 }
 
-func sync(t *testing.T, f *Fakes, c *v1alpha1.CellCluster) {
+func sync(t *testing.T, f *FakeDependencies, c *v1alpha1.CellCluster) {
 	t.Helper()
-	_, err := suspension.NewManager(f.Controls()).Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
+	_, err := suspension.NewManager(f.Controls).Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
 	require.NoError(t, err)
 }
 
 // stopAll scales all components to zero. The pods of PDs and stores are still there.
-func stopAll(t *testing.T, f *Fakes, c *v1alpha1.CellCluster) {
+func stopAll(t *testing.T, f *FakeDependencies, c *v1alpha1.CellCluster) {
 	t.Helper()
 	sync(t, f, c)
 	endPods(f, naming.Proxy)
@@ -61,9 +61,9 @@ func TestNextStep(t *testing.T) {
 	stopProxies := suspension.Step{Stop: []naming.Component{naming.Proxy}, Message: waiting}
 	stopMembers := suspension.Step{Stop: []naming.Component{naming.PD, naming.Store}, Message: "stopping PDs and stores"}
 	stopStores := suspension.Step{Stop: []naming.Component{naming.Store}, Message: "stopping PDs and stores"}
-	type prepare func(*testing.T, *Fakes, *v1alpha1.CellCluster)
+	type prepare func(*testing.T, *FakeDependencies, *v1alpha1.CellCluster)
 	oneProxy := func(modify ...PodModifier) prepare {
-		return func(t *testing.T, f *Fakes, c *v1alpha1.CellCluster) {
+		return func(t *testing.T, f *FakeDependencies, c *v1alpha1.CellCluster) {
 			sync(t, f, c)
 			endPods(f, naming.Proxy)
 			f.Add(Pod(c, naming.Proxy, 0, append(modify, Ready, Named("demo-proxy-7d9f-0"))...))
@@ -73,36 +73,39 @@ func TestNextStep(t *testing.T) {
 		prepare prepare
 		want    suspension.Step
 	}{
-		"all run":                          {func(*testing.T, *Fakes, *v1alpha1.CellCluster) {}, stopProxies},
+		"all run":                          {func(*testing.T, *FakeDependencies, *v1alpha1.CellCluster) {}, stopProxies},
 		"a proxy has yet to be stopped":    {oneProxy(), suspension.Step{Message: waiting}},
 		"a proxy still serves its clients": {oneProxy(endingIn(20 * time.Second)), suspension.Step{Message: waiting, RecheckAfter: 20 * time.Second}},
 		"a proxy is on a dead node":        {oneProxy(endingIn(-time.Minute)), stopMembers},
-		"the proxies have stopped":         {func(t *testing.T, f *Fakes, c *v1alpha1.CellCluster) { sync(t, f, c); endPods(f, naming.Proxy) }, stopMembers},
-		"PDs and stores are stopping":      {stopAll, suspension.Step{Message: "stopping PDs and stores"}},
-		"somebody starts a store": {func(t *testing.T, f *Fakes, c *v1alpha1.CellCluster) {
+		"the proxies have stopped": {func(t *testing.T, f *FakeDependencies, c *v1alpha1.CellCluster) {
+			sync(t, f, c)
+			endPods(f, naming.Proxy)
+		}, stopMembers},
+		"PDs and stores are stopping": {stopAll, suspension.Step{Message: "stopping PDs and stores"}},
+		"somebody starts a store": {func(t *testing.T, f *FakeDependencies, c *v1alpha1.CellCluster) {
 			stopAll(t, f, c)
 			set := f.StatefulSets.Get(Namespace, "demo-store").DeepCopy()
 			set.Spec.Replicas = new(int32(1))
 			f.Add(set)
 		}, stopStores},
-		"the StatefulSet of the stores is being replaced": {func(t *testing.T, f *Fakes, c *v1alpha1.CellCluster) {
+		"the StatefulSet of the stores is being replaced": {func(t *testing.T, f *FakeDependencies, c *v1alpha1.CellCluster) {
 			stopAll(t, f, c)
 			f.StatefulSets.Remove(f.StatefulSets.Get(Namespace, "demo-store"))
 		}, stopStores},
-		"nothing is left": {func(t *testing.T, f *Fakes, c *v1alpha1.CellCluster) {
+		"nothing is left": {func(t *testing.T, f *FakeDependencies, c *v1alpha1.CellCluster) {
 			stopAll(t, f, c)
 			endPods(f, naming.PD, naming.Store)
 		}, suspension.Step{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := Cluster("demo", Bootstrapped, suspended)
-			f := SettledFakes(c)
+			f := Settled(c)
 			test.prepare(t, f, c)
 			assert.Equal(t, test.want, suspension.NextStep(f.Observe(c, PDState(c, Stores(3)))))
 		})
 	}
 	t.Run("nothing was ever created", func(t *testing.T) {
-		assert.Equal(t, suspension.Step{}, suspension.NextStep(NewFakes().Observe(Cluster("demo", suspended), nil)))
+		assert.Equal(t, suspension.Step{}, suspension.NextStep(NewFakeDependencies().Observe(Cluster("demo", suspended), nil)))
 	})
 }
 
@@ -130,7 +133,7 @@ func TestCopiesEndFirst(t *testing.T) {
 		"PD has lost its data, and has no cells": {PDState(c, copied(0)), true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := SettledFakes(c)
+			f := Settled(c)
 			sync(t, f, c)
 			endPods(f, naming.Proxy)
 			want := suspension.Step{Message: "making sure that no store is receiving a replica: a store that stops meanwhile may never start again", RecheckAfter: time.Second}
@@ -141,7 +144,7 @@ func TestCopiesEndFirst(t *testing.T) {
 		})
 	}
 	t.Run("no PD runs", func(t *testing.T) {
-		f := SettledFakes(c)
+		f := Settled(c)
 		sync(t, f, c)
 		endPods(f, naming.Proxy, naming.PD)
 		assert.NotEmpty(t, suspension.NextStep(f.Observe(c, nil)).Stop)
@@ -151,13 +154,13 @@ func TestCopiesEndFirst(t *testing.T) {
 // A pod on a dead node holds up the suspension, so the status says what to do about the node.
 func TestStuckProxy(t *testing.T) {
 	c := Cluster("demo", Bootstrapped, suspended)
-	f := SettledFakes(c)
+	f := Settled(c)
 	stopAll(t, f, c)
 	endPods(f, naming.PD, naming.Store)
 	node := Node("node-1")
 	node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionUnknown}}
 	f.Add(node, Pod(c, naming.Proxy, 0, endingIn(-time.Minute), OnNode("node-1"), Named("demo-proxy-7d9f-0")))
-	r, err := suspension.NewManager(f.Controls()).Sync(t.Context(), f.Observe(c, nil))
+	r, err := suspension.NewManager(f.Controls).Sync(t.Context(), f.Observe(c, nil))
 	require.NoError(t, err)
 	require.Len(t, r.Problems, 1)
 	assert.Contains(t, r.Problems[0].Message, "node node-1 does not respond, so pod demo-proxy-7d9f-0 cannot be deleted")
@@ -183,7 +186,7 @@ func TestLostVolumes(t *testing.T) {
 			c := Cluster("demo", Bootstrapped, suspended)
 			c.Status.PD.Members = map[string]v1alpha1.PDMember{"demo-pd-0": {}}
 			c.Status.Store.Stores = map[string]v1alpha1.Store{"2": {PodName: "demo-store-1"}}
-			f := SettledFakes(c)
+			f := Settled(c)
 			stopAll(t, f, c)
 			endPods(f, naming.PD, naming.Store)
 			f.Claims.Remove(f.Claims.Get(Namespace, "data-demo-store-2")) // no store ever started there
@@ -198,7 +201,7 @@ func TestLostVolumes(t *testing.T) {
 				want = []manager.Cause{{Reason: v1alpha1.ReasonWaitingForVolume, Message: "volume claim data-demo-store-1 is gone or has lost its volume, " +
 					"and with it the data of demo-store-1; restore both before you wake the cluster"}}
 			}
-			m, v := suspension.NewManager(f.Controls()), f.Observe(c, nil)
+			m, v := suspension.NewManager(f.Controls), f.Observe(c, nil)
 			r, err := m.Sync(t.Context(), v)
 			require.NoError(t, err)
 			assert.Equal(t, want, r.Problems)
@@ -212,7 +215,7 @@ func TestMembersAreRemembered(t *testing.T) {
 	c := Cluster("demo", Bootstrapped, func(c *v1alpha1.CellCluster) {
 		c.Spec.PD.Replicas, c.Spec.Store.Replicas = 5, 5
 	})
-	f := SettledFakes(c)
+	f := Settled(c)
 	c.Spec.Proxy.Replicas = nil
 	deployment := f.Deployments.Get(Namespace, "demo-proxy").DeepCopy()
 	deployment.Spec.Replicas = new(int32(7)) // by somebody else
@@ -231,7 +234,7 @@ func TestMembersAreRemembered(t *testing.T) {
 	c.Spec.Suspend, c.Spec.PD.Replicas, c.Spec.Store.Replicas, c.Spec.PD.Image = false, 3, 3, "pd:2"
 	v := f.Observe(c, nil)
 	v.LauncherImage = "launcher:2"
-	for _, m := range []manager.Manager{pd.NewManager(f.Controls()), store.NewManager(f.Controls()), proxy.NewManager(f.Controls())} {
+	for _, m := range []manager.Manager{pd.NewManager(f.Controls), store.NewManager(f.Controls), proxy.NewManager(f.Controls)} {
 		_, err := m.Sync(t.Context(), v)
 		require.NoError(t, err)
 	}
@@ -252,7 +255,7 @@ func TestMembersAreRemembered(t *testing.T) {
 // show the deletion yet does no harm.
 func TestDeletedClaim(t *testing.T) {
 	c := Cluster("demo", Bootstrapped, suspended)
-	f := SettledFakes(c)
+	f := Settled(c)
 	sync(t, f, c)
 	endPods(f, naming.Proxy)
 	before := f.Observe(c, PDState(c, Stores(3)))
@@ -260,13 +263,13 @@ func TestDeletedClaim(t *testing.T) {
 	deleted.DeletionTimestamp = &metav1.Time{Time: Now()}
 	f.Add(deleted)
 	f.Reset()
-	_, err := suspension.NewManager(f.Controls()).Sync(t.Context(), before)
+	_, err := suspension.NewManager(f.Controls).Sync(t.Context(), before)
 	require.ErrorContains(t, err, "volume claim data-demo-store-1 has been deleted, so its data would be lost")
 	assert.Empty(t, f.Writes(), "not even the PDs stop")
 
 	v := f.Observe(c, nil)
 	assert.False(t, suspension.IsDue(v))
-	r, err := suspension.NewManager(f.Controls()).Sync(t.Context(), v)
+	r, err := suspension.NewManager(f.Controls).Sync(t.Context(), v)
 	require.NoError(t, err)
 	assert.Equal(t, []manager.Cause{{Reason: v1alpha1.ReasonSuspended, Message: "waiting to suspend the cluster: volume claim data-demo-store-1 has been deleted, " +
 		"so its data would be lost with pod demo-store-1; the member must be replaced first"}}, r.Waits)

@@ -42,7 +42,7 @@ func (m *Manager) growClaims(ctx context.Context, c *observed.Cluster, set *obse
 		why := GrowthObstacle(c, claim)
 		var err error
 		if why == "" {
-			err = m.controls.Claims.Resize(ctx, claim, want)
+			err = m.controls.PVCControl.Resize(ctx, claim, want)
 			if apierrors.IsForbidden(err) || apierrors.IsInvalid(err) {
 				why = fmt.Sprintf("volume claim %s cannot grow; raise the quota, allow expansion in the StorageClass, or restore the old size: %v", claim.Name, err)
 				r.Requeue(refusedRetryDelay) // raising a quota triggers no sync
@@ -64,7 +64,7 @@ func (m *Manager) growClaims(ctx context.Context, c *observed.Cluster, set *obse
 	r.Merge(manager.Result{Problems: firstOnly(smaller.Problems), Waits: firstOnly(smaller.Waits), RequeueAfter: smaller.RequeueAfter})
 	if growing > 0 {
 		r.AddWait(v1alpha1.ReasonWaitingForVolume, "growing the %s volumes to %s", set.Component, want.String())
-		m.controls.Events.Eventf(c.Object, corev1.EventTypeNormal, EventResized, "Requested %s for %d %s volume claims", want.String(), growing, set.Component)
+		m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, EventResized, "Requested %s for %d %s volume claims", want.String(), growing, set.Component)
 	}
 	if unbound != "" {
 		r.AddWait(v1alpha1.ReasonWaitingForVolume, "growing the %s volumes to %s: volume claim %s has no volume yet", set.Component, want.String(), unbound)
@@ -105,10 +105,10 @@ func (m *Manager) growClaimTemplate(ctx context.Context, c *observed.Cluster, se
 	if set.StatefulSet.DeletionTimestamp != nil {
 		return nil // already being deleted
 	}
-	if err := m.controls.SetDeleter.DeleteKeepingPods(ctx, set.StatefulSet); err != nil {
+	if err := m.controls.StatefulSetControl.DeleteKeepingPods(ctx, set.StatefulSet); err != nil {
 		return err
 	}
-	m.controls.Events.Eventf(c.Object, corev1.EventTypeNormal, EventResized, "Replaced StatefulSet %s but not its pods, so that new volumes have %s", set.StatefulSet.Name, want.String())
+	m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, EventResized, "Replaced StatefulSet %s but not its pods, so that new volumes have %s", set.StatefulSet.Name, want.String())
 	return nil
 }
 

@@ -19,7 +19,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	"github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/volume"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
@@ -33,24 +34,24 @@ func withStoreSize(size string) func(*v1alpha1.CellCluster) {
 }
 
 // setExpandable sets whether the storage class of all claims allows expansion.
-func setExpandable(f *Fakes, allowed *bool) {
+func setExpandable(f *FakeDependencies, allowed *bool) {
 	class := StorageClass("local-storage")
 	class.AllowVolumeExpansion = allowed
 	f.Add(class)
 }
 
-func syncVolumes(t *testing.T, f *Fakes, c *v1alpha1.CellCluster) (manager.Result, error) {
+func syncVolumes(t *testing.T, f *FakeDependencies, c *v1alpha1.CellCluster) (manager.Result, error) {
 	t.Helper()
-	return volume.NewManager(f.Controls()).Sync(t.Context(), f.Observe(c, PDState(c, Stores(c.Spec.Store.Replicas))))
+	return volume.NewManager(f.Controls).Sync(t.Context(), f.Observe(c, PDState(c, Stores(c.Spec.Store.Replicas))))
 }
 
-func requestedSize(f *Fakes, claim string) string {
+func requestedSize(f *FakeDependencies, claim string) string {
 	size := f.Claims.Get(Namespace, claim).Spec.Resources.Requests[corev1.ResourceStorage]
 	return size.String()
 }
 
 func TestGrowVolumes(t *testing.T) {
-	f := SettledFakes(Cluster("demo", Bootstrapped, withStoreSize("1Gi")))
+	f := Settled(Cluster("demo", Bootstrapped, withStoreSize("1Gi")))
 	setExpandable(f, new(true))
 	c := Cluster("demo", Bootstrapped, withStoreSize("2Gi"))
 
@@ -67,7 +68,7 @@ func TestGrowVolumes(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, []string{"delete alone StatefulSet demo-store"}, f.Writes(), "then the template of new claims")
 	assert.Len(t, r.Waits, 1)
-	assert.Len(t, f.Pods.List(Namespace, "demo"), 8, "nobody stops")
+	assert.Len(t, f.Pods.List(Namespace), 8, "nobody stops")
 
 	f.Reset()
 	f.ApplyWorkloads(c)
@@ -80,22 +81,24 @@ func TestGrowVolumes(t *testing.T) {
 
 func TestGrowthObstacles(t *testing.T) {
 	forbidden := apierrors.NewForbidden(schema.GroupResource{Resource: "persistentvolumeclaims"}, "x", errors.New("only dynamically provisioned pvc can be resized"))
-	claim := func(ordinal int32, modify ...func(*corev1.PersistentVolumeClaim)) func(*Fakes) {
-		return func(f *Fakes) { f.Add(Claim(Cluster("demo", withStoreSize("1Gi")), naming.Store, ordinal, modify...)) }
+	claim := func(ordinal int32, modify ...func(*corev1.PersistentVolumeClaim)) func(*FakeDependencies) {
+		return func(f *FakeDependencies) {
+			f.Add(Claim(Cluster("demo", withStoreSize("1Gi")), naming.Store, ordinal, modify...))
+		}
 	}
 	tests := map[string]struct {
-		stand   func(*Fakes)
+		stand   func(*FakeDependencies)
 		writes  []string
 		problem string
 		err     string
 	}{
 		"the class does not allow it": {
-			func(f *Fakes) { setExpandable(f, new(false)) }, nil,
+			func(f *FakeDependencies) { setExpandable(f, new(false)) }, nil,
 			"StorageClass local-storage of volume claim data-demo-store-0 does not allow expansion", "",
 		},
-		"the class does not say": {func(f *Fakes) { setExpandable(f, nil) }, nil, "does not allow expansion", ""},
+		"the class does not say": {func(f *FakeDependencies) { setExpandable(f, nil) }, nil, "does not allow expansion", ""},
 		"the class is not known: it is tried": {
-			func(f *Fakes) { f.Claims.SetError(Resize, forbidden) }, nil,
+			func(f *FakeDependencies) { f.Claims.SetError(controltest.Resize, forbidden) }, nil,
 			"spec.store.requests.storage: volume claim data-demo-store-0 cannot grow; raise the quota, allow expansion in the StorageClass, or restore the old size", "",
 		},
 		"without a class": {
@@ -108,19 +111,19 @@ func TestGrowthObstacles(t *testing.T) {
 			[]string{"resize PersistentVolumeClaim data-demo-store-0", "resize PersistentVolumeClaim data-demo-store-2"}, "", "",
 		},
 		"one write fails, the others are done": {
-			func(f *Fakes) { f.Claims.SetError(Resize, errors.New("etcd is gone")).After(2) },
+			func(f *FakeDependencies) { f.Claims.SetError(controltest.Resize, errors.New("etcd is gone")).After(2) },
 			[]string{"resize PersistentVolumeClaim data-demo-store-0", "resize PersistentVolumeClaim data-demo-store-1"}, "", "etcd is gone",
 		},
-		"all writes fail": {func(f *Fakes) { f.Claims.SetError(Resize, errors.New("etcd is gone")) }, nil, "", "etcd is gone"},
+		"all writes fail": {func(f *FakeDependencies) { f.Claims.SetError(controltest.Resize, errors.New("etcd is gone")) }, nil, "", "etcd is gone"},
 		"a removed store's does not grow, nor one on its way out": {
-			func(f *Fakes) {
+			func(f *FakeDependencies) {
 				claim(2, Retired)(f)
 				claim(1, func(p *corev1.PersistentVolumeClaim) { p.DeletionTimestamp = &metav1.Time{Time: Now()} })(f)
 			},
 			[]string{"resize PersistentVolumeClaim data-demo-store-0"}, "", "",
 		},
 		"those that are greater stay": {
-			func(f *Fakes) { claim(0, OfSize("5Gi"))(f); claim(1, OfSize("2048Mi"))(f) },
+			func(f *FakeDependencies) { claim(0, OfSize("5Gi"))(f); claim(1, OfSize("2048Mi"))(f) },
 			[]string{"resize PersistentVolumeClaim data-demo-store-2"}, "", "",
 		},
 	}
@@ -128,7 +131,7 @@ func TestGrowthObstacles(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			// Repeat the test, since messages must not depend on the order of a map.
 			for range 5 {
-				f := SettledFakes(Cluster("demo", Bootstrapped, withStoreSize("1Gi")))
+				f := Settled(Cluster("demo", Bootstrapped, withStoreSize("1Gi")))
 				test.stand(f)
 				r, err := syncVolumes(t, f, Cluster("demo", Bootstrapped, withStoreSize("2Gi")))
 				assert.Equal(t, test.writes, emptyAsNil(f.Writes()))
@@ -172,7 +175,7 @@ func TestIsTooSmall(t *testing.T) {
 
 // A StatefulSet that is being deleted is not deleted again.
 func TestTerminatingStatefulSetIsAwaited(t *testing.T) {
-	f := SettledFakes(Cluster("demo", Bootstrapped, withStoreSize("1Gi")))
+	f := Settled(Cluster("demo", Bootstrapped, withStoreSize("1Gi")))
 	setExpandable(f, new(true))
 	for i := range int32(3) {
 		f.Add(Claim(Cluster("demo"), naming.Store, i, OfSize("2Gi")))
@@ -222,7 +225,7 @@ func TestReportGrowth(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			c := Cluster("demo", Bootstrapped, withStoreSize("2Gi"))
-			f := SettledFakes(c)
+			f := Settled(c)
 			for i := range int32(3) {
 				claim := Claim(c, naming.Store, i, test.claim...)
 				claim.Status.Capacity = corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")}
@@ -248,7 +251,7 @@ func TestReportGrowth(t *testing.T) {
 
 // A new StatefulSet would lose what a user has set on the old template, so the pods restart first.
 func TestReplacementWaitsForRollout(t *testing.T) {
-	f := SettledFakes(Cluster("demo", Bootstrapped, withStoreSize("1Gi")))
+	f := Settled(Cluster("demo", Bootstrapped, withStoreSize("1Gi")))
 	for i := range int32(3) {
 		f.Add(Claim(Cluster("demo"), naming.Store, i, OfSize("2Gi")))
 	}

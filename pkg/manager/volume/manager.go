@@ -58,10 +58,10 @@ func (m *Manager) ApplyRetention(ctx context.Context, c *observed.Cluster) error
 		for _, member := range set.WithClaims() {
 			claim := member.Claim
 			if metadata, change := DecideMetadata(c.Object, claim); change && !member.ClaimTerminating() {
-				errs = append(errs, m.controls.Claims.PatchMetadata(ctx, claim, metadata))
+				errs = append(errs, m.controls.PVCControl.PatchMetadata(ctx, claim, metadata))
 			}
 			if volume := c.Volumes[claim.Spec.VolumeName]; ShouldSetReclaimPolicy(c.Object, claim, volume) {
-				errs = append(errs, m.controls.Volumes.SetReclaimPolicy(ctx, volume, c.Object.Spec.PVReclaimPolicy))
+				errs = append(errs, m.controls.PVControl.SetReclaimPolicy(ctx, volume, c.Object.Spec.PVReclaimPolicy))
 			}
 		}
 	}
@@ -146,10 +146,10 @@ func isRemovedFromPD(c *observed.Cluster, component naming.Component, m *observe
 }
 
 func (m *Manager) deleteClaim(ctx context.Context, c *observed.Cluster, claim *corev1.PersistentVolumeClaim) error {
-	if err := m.controls.Claims.Delete(ctx, claim); err != nil {
+	if err := m.controls.PVCControl.Delete(ctx, claim); err != nil {
 		return err
 	}
-	m.controls.Events.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonScaling,
+	m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonScaling,
 		"Deleted volume claim %s of a removed member (id %s)", claim.Name, claim.Annotations[naming.AnnotationRetired])
 	return nil
 }

@@ -13,7 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	"github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/volume"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
@@ -69,7 +70,7 @@ func TestShouldReclaim(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			c := Cluster("demo", Bootstrapped)
-			f := SettledFakes(c)
+			f := Settled(c)
 			claim := Claim(c, test.component, test.ordinal)
 			if test.claim != nil {
 				test.claim(claim)
@@ -97,9 +98,9 @@ func TestShouldReclaim(t *testing.T) {
 			assert.False(t, volume.ShouldReclaim(v, set, set.Member(test.ordinal)), "before PD has answered")
 
 			f.Reset()
-			_, err := volume.NewManager(f.Controls()).Sync(t.Context(), f.Observe(c, state))
+			_, err := volume.NewManager(f.Controls).Sync(t.Context(), f.Observe(c, state))
 			require.NoError(t, err)
-			assert.Equal(t, test.want, f.Claims.Count(Delete) == 1)
+			assert.Equal(t, test.want, f.Claims.Count(controltest.Delete) == 1)
 		})
 	}
 }
@@ -168,11 +169,11 @@ func TestFormerDataIsNotOwnedBeforeBootstrap(t *testing.T) {
 // Argo CD treats claims with an application's labels as part of the application, and would delete them.
 func TestClaimsAreKeptFromArgoCD(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
-	f := SettledFakes(c)
+	f := Settled(c)
 	f.Add(Claim(c, naming.Store, 1, func(p *corev1.PersistentVolumeClaim) { p.Annotations = nil }))
 	for _, want := range [][]string{{"patch PersistentVolumeClaim data-demo-store-1"}, nil} {
 		f.Reset()
-		require.NoError(t, volume.NewManager(f.Controls()).ApplyRetention(t.Context(), f.Observe(c, nil)))
+		require.NoError(t, volume.NewManager(f.Controls).ApplyRetention(t.Context(), f.Observe(c, nil)))
 		assert.Equal(t, want, f.Writes())
 		assert.Equal(t, "Prune=false,Delete=false", f.Claims.Get(Namespace, "data-demo-store-1").Annotations["argocd.argoproj.io/sync-options"])
 	}
@@ -204,7 +205,7 @@ func TestShouldSetReclaimPolicy(t *testing.T) {
 // Nothing is written if all volumes match the spec.
 func TestSettledClusterCostsNothing(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
-	f := SettledFakes(c)
+	f := Settled(c)
 	r, err := syncVolumes(t, f, c)
 	require.NoError(t, err)
 	assert.Empty(t, f.Writes())
@@ -229,7 +230,7 @@ func TestReportLeftoverClaim(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := Cluster("demo", func(c *v1alpha1.CellCluster) { c.Spec.Store.StorageClassName = new("local-storage") })
-			f := SettledFakes(c)
+			f := Settled(c)
 			f.Add(Claim(c, naming.Store, 1, test.claim))
 			r, err := syncVolumes(t, f, c)
 			require.NoError(t, err)

@@ -26,6 +26,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
+	"github.com/deepfabric/elasticell-operator/pkg/controller"
 	"github.com/deepfabric/elasticell-operator/pkg/controller/cellcluster"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
@@ -118,7 +119,7 @@ func (c *Capture) Observe() (*observed.Cluster, error) {
 
 // Options returns the options with which the operator decides, without clients. Nodes, volumes and storage classes count as
 // unreadable if one of these kinds could not be read, or if the operator does not read them.
-func (c *Capture) Options() cellcluster.Options {
+func (c *Capture) Options() controller.Options {
 	o := c.Operator.options()
 	for _, what := range clusterResources {
 		o.ClusterResources = o.ClusterResources && c.WhyUnread(what) == ""

@@ -24,8 +24,8 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	cellsfake "github.com/deepfabric/elasticell-operator/pkg/client/clientset/versioned/fake"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
 	"github.com/deepfabric/elasticell-operator/pkg/controller/cellcluster"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/member/store"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
@@ -36,7 +36,7 @@ import (
 // fixture is a settled cluster with three stores in a Kubernetes in memory.
 type fixture struct {
 	cluster *v1alpha1.CellCluster
-	fakes   *Fakes
+	fakes   *FakeDependencies
 	pd      *pdsim.PD
 	more    []runtime.Object
 	// forbidden are the resources that the user may not list.
@@ -45,7 +45,7 @@ type fixture struct {
 
 func newFixture(t *testing.T) *fixture {
 	c := Cluster("demo", Bootstrapped)
-	f := &fixture{cluster: c, fakes: SettledFakes(c), pd: NewPD(c)}
+	f := &fixture{cluster: c, fakes: Settled(c), pd: NewPD(c)}
 	for i := range 3 {
 		f.fakes.Add(Node(fmt.Sprintf("node-%d", i)))
 	}

@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/client-go/kubernetes"
 
-	"github.com/deepfabric/elasticell-operator/pkg/controller/cellcluster"
+	"github.com/deepfabric/elasticell-operator/pkg/controller"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
@@ -101,11 +101,11 @@ func splitList(value string) []string {
 }
 
 // options returns the options with which the operator observes clusters. They are the defaults for nil.
-func (x *Operator) options() cellcluster.Options {
+func (x *Operator) options() controller.Options {
 	if x == nil {
-		return cellcluster.Options{ClusterResources: true}
+		return controller.Options{ClusterResources: true}
 	}
-	return cellcluster.Options{
+	return controller.Options{
 		LauncherImage: x.LauncherImage, DefaultStorageClass: x.DefaultStorageClass, OperatorNamespace: x.Namespace,
 		ClusterResources: x.ClusterResources, DrainTaints: x.DrainTaints,
 	}

@@ -23,7 +23,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	cellsfake "github.com/deepfabric/elasticell-operator/pkg/client/clientset/versioned/fake"
-	ct "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	ct "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
 	"github.com/deepfabric/elasticell-operator/pkg/tools/capture"
@@ -35,7 +35,7 @@ const testVersion = "v0.1.0"
 
 // fixture is a settled cluster of 3 PDs, 3 stores and 2 proxies on 3 nodes in 3 zones, with an operator.
 type fixture struct {
-	*ct.Fakes
+	*ct.FakeDependencies
 	cluster  *v1alpha1.CellCluster
 	state    *pdstate.Snapshot
 	operator *appsv1.Deployment
@@ -49,7 +49,7 @@ func newFixture(modify ...func(*v1alpha1.CellCluster)) *fixture {
 	for _, kind := range []string{v1alpha1.ConditionReady, v1alpha1.ConditionAvailable} {
 		c.Status.Conditions = append(c.Status.Conditions, metav1.Condition{Type: kind, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonAsExpected})
 	}
-	f := &fixture{Fakes: ct.SettledFakes(c), cluster: c, state: ct.PDState(c, ct.Stores(3))}
+	f := &fixture{FakeDependencies: ct.Settled(c), cluster: c, state: ct.PDState(c, ct.Stores(3))}
 	for i := range 3 {
 		f.Add(ct.Node(fmt.Sprintf("node-%d", i), corev1.LabelTopologyZone, string(rune('a'+i))))
 	}
@@ -77,7 +77,7 @@ func (f *fixture) suspend() {
 	metav1.SetMetaDataAnnotation(&d.ObjectMeta, naming.AnnotationSuspended, "2")
 	d.Spec.Replicas = new(int32(0))
 	f.Add(d)
-	for _, p := range f.Pods.List(ct.Namespace, "demo") {
+	for _, p := range f.Pods.List(ct.Namespace) {
 		f.Pods.Remove(p)
 	}
 }

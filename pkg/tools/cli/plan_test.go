@@ -23,7 +23,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	cellsfake "github.com/deepfabric/elasticell-operator/pkg/client/clientset/versioned/fake"
-	ct "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	ct "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
@@ -227,7 +227,7 @@ func largeCluster(b *testing.B) *capture.Capture {
 	const stores, cells = 50, 10_000
 	f := newFixture()
 	f.cluster = ct.Cluster("demo", ct.Bootstrapped, func(c *v1alpha1.CellCluster) { c.Spec.Store.Replicas = stores })
-	f.Fakes = ct.SettledFakes(f.cluster)
+	f.FakeDependencies = ct.Settled(f.cluster)
 	f.state = ct.PDState(f.cluster, ct.Stores(stores))
 	f.state.System.CellCount, f.state.Cells = cells, nil
 	for i := range uint64(cells) {

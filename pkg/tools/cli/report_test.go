@@ -20,8 +20,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	ct "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
 	"github.com/deepfabric/elasticell-operator/pkg/controller/cellcluster"
+	ct "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/tools/capture"
 )
@@ -55,7 +55,7 @@ func plant(t *testing.T) (*fixture, LogReader) {
 	c.Spec.Store.ExtraArgs = []string{"-auth", planted["an argument in the spec"]}
 	c.Spec.Proxy.Gateway.ExtraArgs = []string{"--key=" + planted["an argument of the gateway"]}
 	c.Spec.Proxy.Auth = &v1alpha1.AuthSpec{SecretName: "demo-users"}
-	f.Fakes = ct.SettledFakes(c) // with the templates of this spec
+	f.FakeDependencies = ct.Settled(c) // with the templates of this spec
 	sidecar := corev1.Container{Name: "sidecar", Env: []corev1.EnvVar{{Name: "A", Value: planted["the environment of a sidecar"]}},
 		EnvFrom: []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "other"}}}},
 		Args:    []string{"--password", planted["an argument of a sidecar"]}}

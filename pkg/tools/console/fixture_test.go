@@ -19,7 +19,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	cellsfake "github.com/deepfabric/elasticell-operator/pkg/client/clientset/versioned/fake"
-	ct "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	ct "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
 	"github.com/deepfabric/elasticell-operator/pkg/tools/capture"
@@ -37,7 +37,7 @@ func newFixture(t *testing.T) *fixture {
 	c := ct.Cluster("demo", ct.Bootstrapped)
 	c.Status.Phase, c.Status.ObservedGeneration = v1alpha1.PhaseNormal, c.Generation
 	setConditions(c, v1alpha1.ConditionReady, v1alpha1.ConditionAvailable)
-	fakes, pd := ct.SettledFakes(c), ct.NewPD(c)
+	fakes, pd := ct.Settled(c), ct.NewPD(c)
 	ct.AddStores(t, pd, c, 3)
 	for i := range int32(3) {
 		zone, node := string(rune('a'+i)), fmt.Sprintf("node-%d", i)

@@ -21,7 +21,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	cellsfake "github.com/deepfabric/elasticell-operator/pkg/client/clientset/versioned/fake"
-	ct "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	ct "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/tools/capture"
 )
 

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
-	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/tools/record"
 	"k8s.io/klog/v2"
 	clocktesting "k8s.io/utils/clock/testing"
@@ -138,17 +137,11 @@ func (s *simulation) step(ctx context.Context) error {
 
 // showChanges makes the operator see what has changed.
 func (s *simulation) showChanges() error {
-	changed := false
-	for _, e := range s.world.API.ChangesAfter(s.shown) {
-		s.shown = e.Version
-		show := s.operator.Show
-		if e.Type == watch.Deleted {
-			show = s.operator.Hide
-		}
-		if err := show(e.Object); err != nil {
-			return err
-		}
-		changed = changed || e.Resource.Resource != "cellclusters"
+	changed := slices.ContainsFunc(s.world.API.ChangesAfter(s.shown), func(e sim.Event) bool {
+		return e.Resource.Resource != "cellclusters"
+	})
+	if err := s.world.API.Replay(&s.shown, s.operator); err != nil {
+		return err
 	}
 	if s.world.PD != nil {
 		// Leaders are no change: while a node is cordoned, PD and the operator move them back and forth for ever.

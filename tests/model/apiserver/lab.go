@@ -22,6 +22,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	"github.com/deepfabric/elasticell-operator/pkg/client/clientset/versioned"
+	"github.com/deepfabric/elasticell-operator/pkg/controller"
 	"github.com/deepfabric/elasticell-operator/pkg/controller/cellcluster"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
@@ -63,7 +64,7 @@ type Operator struct {
 	stop          func()
 }
 
-// ObserveSync implements cellcluster.Metrics.
+// ObserveSync implements controller.Metrics.
 func (o *Operator) ObserveSync(_ time.Duration, result string) {
 	o.syncs.Add(1)
 	if result == "error" {
@@ -107,7 +108,7 @@ func (l *Lab) StartOperator(rule Rule) *Operator {
 	client, err := kubernetes.NewForConfig(builtin)
 	require.NoError(l.T, err)
 	events, stopEvents := newEventRecorder(l.T, client)
-	c, err := cellcluster.New(cellcluster.Options{
+	c, err := controller.NewRunner(controller.Options{
 		Kube: client, Cells: cells, Events: events,
 		PD:               pdapi.NewFactory(pdapi.Options{Transport: l.Nodes}),
 		LauncherImage:    l.Launcher,
@@ -116,7 +117,7 @@ func (l *Lab) StartOperator(rule Rule) *Operator {
 		LabelDelay:       labelsAfter,
 		Poll:             pdstate.Options{BusyInterval: pollBusy, IdleInterval: pollIdle},
 		Metrics:          o,
-	})
+	}, cellcluster.NewController)
 	require.NoError(l.T, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup

@@ -50,8 +50,8 @@ var Found = []Bug{
 	{
 		Name:   "a store starts again on a volume that is being deleted",
 		File:   "pkg/manager/member/store/departure.go",
-		Old:    "	if err := t.Controls.Pods.Delete(ctx, pod); err != nil {",
-		New:    "	if err := t.Controls.Pods.Delete(ctx, m.Pod); err != nil {",
+		Old:    "	if err := t.Controls.PodControl.Delete(ctx, pod); err != nil {",
+		New:    "	if err := t.Controls.PodControl.Delete(ctx, m.Pod); err != nil {",
 		Caught: "TestClaimAndPodDeletedTogether", Unit: "pkg/manager/member/store",
 	},
 	{

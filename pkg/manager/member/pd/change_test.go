@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
@@ -28,7 +28,7 @@ func clusterWithPDs(n int32) *v1alpha1.CellCluster {
 	return Cluster("demo", Bootstrapped, func(c *v1alpha1.CellCluster) { c.Spec.PD.Replicas = n })
 }
 
-func removePod(f *Fakes, ordinal int32) {
+func removePod(f *FakeDependencies, ordinal int32) {
 	f.Pods.Remove(f.Pods.Get(Namespace, naming.Pod("demo", naming.PD, ordinal)))
 }
 
@@ -57,16 +57,16 @@ func unavailableFor(d time.Duration) StateModifier {
 // Tests the next step of a change. have is the number of PDs in the StatefulSet, and want the number in the
 // spec. begun means that the step comes before other operations.
 func TestDecideChange(t *testing.T) {
-	pod := func(ordinal int32, modify ...PodModifier) func(*Fakes) {
-		return func(f *Fakes) { f.Add(Pod(clusterWithPDs(5), naming.PD, ordinal, modify...)) }
+	pod := func(ordinal int32, modify ...PodModifier) func(*FakeDependencies) {
+		return func(f *FakeDependencies) { f.Add(Pod(clusterWithPDs(5), naming.PD, ordinal, modify...)) }
 	}
-	claim := func(ordinal int32, modify ...func(*corev1.PersistentVolumeClaim)) func(*Fakes) {
-		return func(f *Fakes) { f.Add(Claim(clusterWithPDs(5), naming.PD, ordinal, modify...)) }
+	claim := func(ordinal int32, modify ...func(*corev1.PersistentVolumeClaim)) func(*FakeDependencies) {
+		return func(f *FakeDependencies) { f.Add(Claim(clusterWithPDs(5), naming.PD, ordinal, modify...)) }
 	}
 	unstarted := map[int32]bool{3: true}
 	tests := map[string]struct {
 		have, want int32
-		stand      func(f *Fakes)
+		stand      func(f *FakeDependencies)
 		members    []StateModifier
 		do         manager.Action
 		target     string // "" for no step at all
@@ -85,7 +85,7 @@ func TestDecideChange(t *testing.T) {
 			message: "its pod has not been running for 10s yet"},
 		"out: then the member": {have: 4, want: 5, stand: pod(3, Age(time.Minute), Running), members: []StateModifier{listMembers(nil, 0, 1, 2)}, do: "AddMember", target: "demo-pd-3", begun: true,
 			message: "adding PD demo-pd-3 to the members"},
-		"out: not while another is not healthy": {have: 4, want: 5, stand: func(f *Fakes) { pod(3, Age(time.Minute), Running)(f); pod(1, Running)(f) },
+		"out: not while another is not healthy": {have: 4, want: 5, stand: func(f *FakeDependencies) { pod(3, Age(time.Minute), Running)(f); pod(1, Running)(f) },
 			members: []StateModifier{listMembers(nil, 0, 1, 2)}, target: "demo-pd-3", begun: true, message: "waiting to add PD demo-pd-3: all other PDs must be healthy, and PD demo-pd-1 is not"},
 		"out: then it joins": {have: 4, want: 5, members: []StateModifier{listMembers(unstarted, 0, 1, 2, 3)}, target: "demo-pd-3", begun: true,
 			message: "adding PD demo-pd-3: waiting until it has joined"},
@@ -113,13 +113,13 @@ func TestDecideChange(t *testing.T) {
 		"not even from two to one":  {have: 2, want: 1},
 		"nor while one is replaced": {have: 3, want: 1, stand: pod(2, Age(time.Minute), Running), members: []StateModifier{listMembers(nil, 0, 1)}, do: "AddMember", target: "demo-pd-2", begun: true},
 
-		"not while the cluster is not healthy": {have: 3, want: 5, stand: func(f *Fakes) { modifyPod(f, 1, Running) }, message: "waiting to change the number of PDs from 3 to 5: pod demo-pd-1 is not ready", target: "-"},
+		"not while the cluster is not healthy": {have: 3, want: 5, stand: func(f *FakeDependencies) { modifyPod(f, 1, Running) }, message: "waiting to change the number of PDs from 3 to 5: pod demo-pd-1 is not ready", target: "-"},
 		"not while PD is unknown":              {have: 3, want: 5, members: []StateModifier{Unreachable}, message: "from 3 to 5: PD does not answer", target: "-"},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithPDs(test.have)
-			f := SettledFakes(c)
+			f := Settled(c)
 			if test.stand != nil {
 				test.stand(f)
 			}
@@ -154,10 +154,10 @@ func TestNoChangeWhileUnknown(t *testing.T) {
 	more := clusterWithPDs(5)
 	more.Status.Bootstrapped = false
 	tests := map[string]*observed.Cluster{
-		"a new cluster":       SettledFakes(c).Observe(more, PDState(c, Stores(3))),
-		"without a set":       NewFakes().Observe(clusterWithPDs(5), PDState(c, Stores(3))),
-		"PD never answered":   SettledFakes(c).Observe(clusterWithPDs(5), nil),
-		"PD names no members": SettledFakes(c).Observe(clusterWithPDs(5), PDState(c, Stores(3), listMembers(nil))),
+		"a new cluster":       Settled(c).Observe(more, PDState(c, Stores(3))),
+		"without a set":       NewFakeDependencies().Observe(clusterWithPDs(5), PDState(c, Stores(3))),
+		"PD never answered":   Settled(c).Observe(clusterWithPDs(5), nil),
+		"PD names no members": Settled(c).Observe(clusterWithPDs(5), PDState(c, Stores(3), listMembers(nil))),
 	}
 	for name, v := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -198,10 +198,10 @@ type changeFixture struct {
 
 func newChangeFixture(t *testing.T, c *v1alpha1.CellCluster, stores int32) *changeFixture {
 	t.Helper()
-	s := &changeFixture{fixture: &fixture{Fakes: SettledFakes(c), pd: NewPD(c)}}
+	s := &changeFixture{fixture: &fixture{FakeDependencies: Settled(c), pd: NewPD(c)}}
 	AddStores(t, s.pd, c, stores)
 	factory := PDFactory(s.pd)
-	s.deps = depsWith(s.Fakes, func(*observed.Cluster) pdapi.Client { return factory(s.pd.Endpoints()) })
+	s.deps = depsWith(s.FakeDependencies, func(*observed.Cluster) pdapi.Client { return factory(s.pd.Endpoints()) })
 	s.deps.Requeue = func(_ *observed.Cluster, after time.Duration) { s.requeues = append(s.requeues, after) }
 	return s
 }
@@ -258,7 +258,7 @@ func TestScaleIn(t *testing.T) {
 
 	assert.Empty(t, s.runStep(t, c).Action, "its process must end first: removed while it leads it would go on leading")
 	assert.Empty(t, s.Writes())
-	removePod(s.Fakes, 3)
+	removePod(s.FakeDependencies, 3)
 	s.pd.StopMember("demo-pd-3")
 
 	assert.Equal(t, manager.Action("RemoveMember"), s.runStep(t, c).Action)
@@ -279,7 +279,7 @@ func TestRemovedPodDoesNotJoin(t *testing.T) {
 	step := nextChange(stale)
 	require.Equal(t, manager.Action("AddMember"), step.Action)
 
-	removePod(s.Fakes, 3)
+	removePod(s.FakeDependencies, 3)
 	require.NoError(t, s.act(t, stale, step))
 	assert.Len(t, s.pdState(t, c).Members, 3)
 }
@@ -325,8 +325,8 @@ func TestStaleClaimRemovesNoMember(t *testing.T) {
 				}
 			}
 			s.pd.StopMember(recorded.Pod)
-			s.Fakes = replacementFakes(t, c, recorded, longNotReady, nil, withUID("new"), nil)
-			s.deps.Controls = s.Controls()
+			s.FakeDependencies = replacementFakes(t, c, recorded, longNotReady, nil, withUID("new"), nil)
+			s.deps.Controls = s.Controls
 			v := s.Observe(c, s.pdState(t, c))
 			step := operation("ReplacePD").Decide(v)
 			require.NotNil(t, step)

@@ -18,8 +18,8 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/agent/launcher/membership"
 	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
 	"github.com/deepfabric/elasticell-operator/pkg/controller/cellcluster"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/member/pd"
@@ -47,8 +47,8 @@ func operation(name string) *manager.Operation {
 }
 
 // depsWith returns what operations act with.
-func depsWith(f *Fakes, client func(*observed.Cluster) pdapi.Client) *manager.Deps {
-	return &manager.Deps{Controls: f.Controls(), NewClient: client, Requeue: func(*observed.Cluster, time.Duration) {}}
+func depsWith(f *FakeDependencies, client func(*observed.Cluster) pdapi.Client) *manager.Deps {
+	return &manager.Deps{Controls: f.Controls, NewClient: client, Requeue: func(*observed.Cluster, time.Duration) {}}
 }
 
 // longWithoutLeader leaves PD without a leader for the last hour.
@@ -57,8 +57,8 @@ func longWithoutLeader(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) {
 }
 
 // longReady returns a settled cluster whose PDs have been ready for an hour.
-func longReady(c *v1alpha1.CellCluster) *Fakes {
-	f := SettledFakes(c)
+func longReady(c *v1alpha1.CellCluster) *FakeDependencies {
+	f := Settled(c)
 	for i := range int32(3) {
 		modifyPod(f, i, func(p *corev1.Pod) {
 			p.Status.Conditions[len(p.Status.Conditions)-1].LastTransitionTime = metav1.NewTime(Now().Add(-time.Hour))
@@ -68,8 +68,8 @@ func longReady(c *v1alpha1.CellCluster) *Fakes {
 }
 
 // withPDReplicas returns a settled cluster whose StatefulSet asks for n PDs.
-func withPDReplicas(c *v1alpha1.CellCluster, n int32) *Fakes {
-	f := SettledFakes(c)
+func withPDReplicas(c *v1alpha1.CellCluster, n int32) *FakeDependencies {
+	f := Settled(c)
 	set := f.StatefulSets.Get(Namespace, "demo-pd").DeepCopy()
 	set.Spec.Replicas = &n
 	f.Add(set)
@@ -83,7 +83,7 @@ func TestSecondPDRunsBeforeJoining(t *testing.T) {
 	one := func(modify ...StateModifier) *pdstate.Snapshot {
 		return PDState(c, append([]StateModifier{Stores(3), func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) { s.Members = s.Members[:1] }}, modify...)...)
 	}
-	f := SettledFakes(c)
+	f := Settled(c)
 	c.Spec.PD.Replicas = 3
 	v := f.Observe(c, one())
 	assert.Len(t, pd.DecideMembership(v, 1).Members, 2, "the pod will find its PD in the list")
@@ -123,7 +123,7 @@ func TestSecondPDRunsBeforeJoining(t *testing.T) {
 // new cluster.
 func TestRecreateOverOldVolumes(t *testing.T) {
 	c := Cluster("demo")
-	f := NewFakes()
+	f := NewFakeDependencies()
 	for i := int32(1); i < 3; i++ {
 		f.Add(Claim(c, naming.PD, i, func(p *corev1.PersistentVolumeClaim) { p.Labels[naming.LabelMemberID] = "a1" }))
 	}
@@ -136,7 +136,7 @@ func TestRecreateOverOldVolumes(t *testing.T) {
 		Answers: []membership.Answer{{From: join.Members[1], Err: refused}, {From: join.Members[2], Err: refused}}})
 	assert.False(t, verdict.MayStart)
 
-	assert.Equal(t, startplan.ClusterNew, pd.DecideMembership(NewFakes(Claim(c, naming.PD, 0)).Observe(c, nil), 3).State, "volumes without data")
+	assert.Equal(t, startplan.ClusterNew, pd.DecideMembership(NewFakeDependencies(Claim(c, naming.PD, 0)).Observe(c, nil), 3).State, "volumes without data")
 }
 
 // Somebody scales the StatefulSet to zero. There is no PD left to ask, so all of them are recreated.
@@ -153,7 +153,7 @@ func TestScaledToZeroByHand(t *testing.T) {
 // The number of PDs changes before there is a quorum that could change the membership.
 func TestReplicasChangedBeforeBootstrap(t *testing.T) {
 	c := Cluster("demo")
-	r := newFixture(SettledFakes(c))
+	r := newFixture(Settled(c))
 	c.Spec.PD.Replicas = 1
 	result := r.sync(t, c, nil)
 	require.NotEmpty(t, result.Problems)
@@ -191,7 +191,7 @@ func TestRecoveredPDKeepsVolume(t *testing.T) {
 		meanwhile func(*fixture)
 		err       string // "" if the volume is deleted
 	}{
-		"it is back":              {nil, func(r *fixture) { modifyPod(r.Fakes, 1, Ready) }, "the PD is ready again"},
+		"it is back":              {nil, func(r *fixture) { modifyPod(r.FakeDependencies, 1, Ready) }, "the PD is ready again"},
 		"it answers":              {nil, func(*fixture) {}, "its data may still be there: PD answers"},
 		"it does not answer":      {nil, func(r *fixture) { r.pd.StopMember("demo-pd-1") }, "its data may still be there: "},
 		"its data is lost":        {nil, func(r *fixture) { r.pd.RequireNewVolume("demo-pd-1") }, ""},
@@ -201,7 +201,7 @@ func TestRecoveredPDKeepsVolume(t *testing.T) {
 			r := newFixture(replacementFakes(t, c, nil, longNotReady, nil, test.claim, nil))
 			AddStores(t, r.pd, c, 3)
 			client := PDFactory(r.pd)(r.pd.Endpoints())
-			x, deps := operation("ReplacePD"), depsWith(r.Fakes, func(*observed.Cluster) pdapi.Client { return client })
+			x, deps := operation("ReplacePD"), depsWith(r.FakeDependencies, func(*observed.Cluster) pdapi.Client { return client })
 			v := r.Observe(c, PDState(c, Stores(3)))
 			step := x.Decide(v)
 			require.Equal(t, manager.Action("DeleteVolumeClaim"), step.Action, step.Message)
@@ -309,7 +309,7 @@ func TestRunRemediation(t *testing.T) {
 			if strings.Contains(name, "not reached") {
 				reached = reached[:2]
 			}
-			a, deps := operation("RestartLeaderlessPD"), depsWith(r.Fakes, func(*observed.Cluster) pdapi.Client { return factory(reached) })
+			a, deps := operation("RestartLeaderlessPD"), depsWith(r.FakeDependencies, func(*observed.Cluster) pdapi.Client { return factory(reached) })
 			v := r.Observe(c, PDState(c, Stores(3), longWithoutLeader))
 			step := a.Decide(v)
 			require.NotNil(t, step)
@@ -338,13 +338,13 @@ func TestMemberKeptForQuorum(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithPDs(2)
-			r := newFixture(SettledFakes(c))
+			r := newFixture(Settled(c))
 			r.Add(Claim(c, naming.PD, 2, Retired))
 			AddStores(t, r.pd, c, 3)
 			client := PDFactory(r.pd)(r.pd.Endpoints())
 			state := PDState(c, Stores(3), listMembers(nil, 0, 1, 2), unavailableFor(time.Minute))
 			v := r.Observe(c, state)
-			x, deps := operation("FinishPDChange"), depsWith(r.Fakes, func(*observed.Cluster) pdapi.Client { return client })
+			x, deps := operation("FinishPDChange"), depsWith(r.FakeDependencies, func(*observed.Cluster) pdapi.Client { return client })
 			step := x.Decide(v)
 			require.NotNil(t, step)
 			require.Equal(t, manager.Action("AddPod"), step.Action, step.Message)

@@ -59,7 +59,7 @@ func applyMembership(ctx context.Context, controls *control.Controls, c *observe
 	if err != nil {
 		return err
 	}
-	_, err = controls.ConfigMaps.Apply(ctx, want, c.StartConfigMap)
+	_, err = controls.ConfigMapControl.Apply(ctx, want, c.StartConfigMap)
 	return err
 }
 

@@ -14,7 +14,8 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	"github.com/deepfabric/elasticell-operator/pkg/control"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	"github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/member/pd"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
@@ -23,13 +24,13 @@ import (
 
 // fixture is a PD manager with fake controls and a fake PD.
 type fixture struct {
-	*Fakes
+	*FakeDependencies
 	pd      *pdsim.PD
 	manager *pd.Manager
 }
 
-func newFixture(f *Fakes) *fixture {
-	return &fixture{f, NewPD(Cluster("demo")), pd.NewManager(f.Controls())}
+func newFixture(f *FakeDependencies) *fixture {
+	return &fixture{f, NewPD(Cluster("demo")), pd.NewManager(f.Controls)}
 }
 
 func (r *fixture) sync(t *testing.T, c *v1alpha1.CellCluster, state *pdstate.Snapshot) manager.Result {
@@ -43,7 +44,7 @@ func (r *fixture) sync(t *testing.T, c *v1alpha1.CellCluster, state *pdstate.Sna
 // PD's objects are created in this order: names before their users, and the membership before the pods that
 // start with it.
 func TestCreatePDs(t *testing.T) {
-	r, c := newFixture(NewFakes()), Cluster("demo")
+	r, c := newFixture(NewFakeDependencies()), Cluster("demo")
 	result := r.sync(t, c, nil)
 	assert.Equal(t, []string{
 		"apply Service demo-pd-peer", "apply Service demo-pd", "apply PodDisruptionBudget demo-pd",
@@ -70,7 +71,7 @@ func waitReasons(r manager.Result) []string {
 
 func TestSettledClusterCostsNothing(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
-	r := newFixture(SettledFakes(c))
+	r := newFixture(Settled(c))
 	result := r.sync(t, c, PDState(c, Stores(3)))
 	assert.Empty(t, r.Writes())
 	assert.Empty(t, r.Events.All())
@@ -80,7 +81,7 @@ func TestSettledClusterCostsNothing(t *testing.T) {
 // The next PD is on the list before its pod exists, and the StatefulSet is not resized here.
 func TestMembershipIsWritten(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
-	r := newFixture(SettledFakes(c))
+	r := newFixture(Settled(c))
 	state := PDState(c, Stores(3))
 	c.Spec.PD.Replicas = 5
 	r.sync(t, c, state)
@@ -94,7 +95,7 @@ func TestMembershipIsWritten(t *testing.T) {
 func TestSinglePDIsRefused(t *testing.T) {
 	for have, refused := range map[int32]bool{1: false, 2: true, 3: true, 5: true} {
 		c := clusterWithPDs(have)
-		r := newFixture(SettledFakes(c))
+		r := newFixture(Settled(c))
 		state := PDState(c, Stores(3))
 		c.Spec.PD.Replicas = 1
 		result := r.sync(t, c, state)
@@ -130,7 +131,7 @@ func TestReportPD(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			r := newFixture(SettledFakes(test.cluster))
+			r := newFixture(Settled(test.cluster))
 			if !test.cluster.Status.Bootstrapped {
 				r.sync(t, test.cluster, test.state) // writes the membership of a new cluster
 			}
@@ -155,8 +156,8 @@ func requireCause(t *testing.T, causes []manager.Cause, reason, message string) 
 }
 
 func TestReportNameConflict(t *testing.T) {
-	r, c := newFixture(NewFakes()), Cluster("demo")
-	r.Services.SetError(Apply, &control.ConflictError{Kind: "Service", Name: "demo-pd-peer", Cause: "it has no owner"})
+	r, c := newFixture(NewFakeDependencies()), Cluster("demo")
+	r.Services.SetError(controltest.Apply, &control.ConflictError{Kind: "Service", Name: "demo-pd-peer", Cause: "it has no owner"})
 	result, err := r.manager.Sync(t.Context(), r.Observe(c, nil))
 	require.Error(t, err)
 	requireCause(t, result.Problems, v1alpha1.ReasonNameConflict, "Service demo-pd-peer exists")
@@ -164,7 +165,7 @@ func TestReportNameConflict(t *testing.T) {
 
 func TestMissingStorageClass(t *testing.T) {
 	c := Cluster("demo", func(c *v1alpha1.CellCluster) { c.Spec.PD.StorageClassName = new("fast") })
-	r := newFixture(NewFakes())
+	r := newFixture(NewFakeDependencies())
 	result := r.sync(t, c, nil)
 	requireCause(t, result.Problems, v1alpha1.ReasonWaitingForVolume, `spec.pd.storageClassName: StorageClass "fast" does not exist`)
 	r.Add(StorageClass("fast"))
@@ -175,18 +176,18 @@ func TestMissingStorageClass(t *testing.T) {
 func TestFailingWrites(t *testing.T) {
 	refused := errors.New("refused")
 	tests := map[string]struct {
-		fail func(*Fakes)
+		fail func(*FakeDependencies)
 		want []string
 	}{
-		"the membership": {func(f *Fakes) { f.ConfigMaps.SetError(Apply, refused) },
+		"the membership": {func(f *FakeDependencies) { f.ConfigMaps.SetError(controltest.Apply, refused) },
 			[]string{"apply Service demo-pd-peer", "apply Service demo-pd", "apply PodDisruptionBudget demo-pd", "apply StatefulSet demo-pd"}},
-		"the set": {func(f *Fakes) { f.StatefulSets.SetError(Apply, refused) },
+		"the set": {func(f *FakeDependencies) { f.StatefulSets.SetError(controltest.Apply, refused) },
 			[]string{"apply Service demo-pd-peer", "apply Service demo-pd", "apply PodDisruptionBudget demo-pd", "apply ConfigMap demo-start"}},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			r := newFixture(NewFakes())
-			test.fail(r.Fakes)
+			r := newFixture(NewFakeDependencies())
+			test.fail(r.FakeDependencies)
 			_, err := r.manager.Sync(t.Context(), r.Observe(Cluster("demo"), nil))
 			require.ErrorIs(t, err, refused)
 			assert.Equal(t, test.want, r.Writes())

@@ -11,7 +11,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/member/pd"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
@@ -43,7 +43,7 @@ func TestDecideMembership(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			assert.Equal(t, test.want, pd.DecideMembership(NewFakes().Observe(test.cluster, test.state), 3))
+			assert.Equal(t, test.want, pd.DecideMembership(NewFakeDependencies().Observe(test.cluster, test.state), 3))
 		})
 	}
 }
@@ -51,8 +51,8 @@ func TestDecideMembership(t *testing.T) {
 // An existing StatefulSet is resized only together with the membership.
 func TestDecideReplicas(t *testing.T) {
 	fresh, old := Cluster("demo"), Cluster("demo", Bootstrapped)
-	set := func(c *v1alpha1.CellCluster, n int32) func(*Fakes) {
-		return func(f *Fakes) {
+	set := func(c *v1alpha1.CellCluster, n int32) func(*FakeDependencies) {
+		return func(f *FakeDependencies) {
 			s, err := desired.PDStatefulSet(c, n, LauncherImage)
 			require.NoError(t, err)
 			f.Add(s)
@@ -60,27 +60,31 @@ func TestDecideReplicas(t *testing.T) {
 	}
 	tests := map[string]struct {
 		cluster *v1alpha1.CellCluster
-		add     func(*Fakes)
+		add     func(*FakeDependencies)
 		want    int32
 	}{
-		"a new cluster":                        {fresh, func(*Fakes) {}, 3},
+		"a new cluster":                        {fresh, func(*FakeDependencies) {}, 3},
 		"as the set has":                       {old, set(old, 5), 5},
 		"as the set has, before the bootstrap": {fresh, set(fresh, 1), 1},
-		"a set that is gone comes back with its pods": {old, func(f *Fakes) {
+		"a set that is gone comes back with its pods": {old, func(f *FakeDependencies) {
 			f.Add(Pod(old, naming.PD, 0), Pod(old, naming.PD, 4))
 		}, 5},
-		"a set that is gone comes back with its claims": {old, func(f *Fakes) {
+		"a set that is gone comes back with its claims": {old, func(f *FakeDependencies) {
 			f.Add(Claim(old, naming.PD, 1), Claim(old, naming.PD, 6, Retired))
 		}, 2},
 		"a set that was scaled to nothing before the bootstrap":                  {fresh, set(fresh, 0), 3},
-		"a set that was scaled to nothing before the bootstrap, over old claims": {fresh, func(f *Fakes) { set(fresh, 0)(f); f.Add(Claim(fresh, naming.PD, 4)) }, 5},
-		"a set that is gone with all it had":                                     {old, func(*Fakes) {}, 3},
+		"a set that was scaled to nothing before the bootstrap, over old claims": {fresh, func(f *FakeDependencies) { set(fresh, 0)(f); f.Add(Claim(fresh, naming.PD, 4)) }, 5},
+		"a set that is gone with all it had":                                     {old, func(*FakeDependencies) {}, 3},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			f := NewFakes()
+			f := NewFakeDependencies()
 			test.add(f)
 			assert.Equal(t, test.want, pd.DecideReplicas(f.Observe(test.cluster, nil)))
 		})
 	}
+}
+
+func pdReplicas(n int32) func(*v1alpha1.CellCluster) {
+	return func(c *v1alpha1.CellCluster) { c.Spec.PD.Replicas = n }
 }

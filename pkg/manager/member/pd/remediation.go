@@ -116,6 +116,6 @@ func RunRemediation(ctx context.Context, t *manager.Turn) error {
 	if err := manager.RestartPod(ctx, t.Controls, t.Member); err != nil {
 		return err
 	}
-	t.Controls.Events.Eventf(t.Cluster.Object, corev1.EventTypeWarning, v1alpha1.ReasonRepairing, "Restarted pod %s because PD had a quorum but no leader", t.Member.Name)
+	t.Controls.Recorder.Eventf(t.Cluster.Object, corev1.EventTypeWarning, v1alpha1.ReasonRepairing, "Restarted pod %s because PD had a quorum but no leader", t.Member.Name)
 	return nil
 }

@@ -156,13 +156,13 @@ func deleteVolumeAndPod(ctx context.Context, t *manager.Turn) error {
 		return err
 	}
 	if !m.ClaimTerminating() {
-		if err := t.Controls.Claims.Delete(ctx, m.Claim); err != nil {
+		if err := t.Controls.PVCControl.Delete(ctx, m.Claim); err != nil {
 			return err
 		}
 		t.RecordEvent("Deleted volume claim %s of PD %s, which is being replaced", m.Claim.Name, m.Name)
 	}
 	if m.Pod.DeletionTimestamp == nil {
-		if err := t.Controls.Pods.Delete(ctx, m.Pod); err != nil {
+		if err := t.Controls.PodControl.Delete(ctx, m.Pod); err != nil {
 			return err
 		}
 		t.RecordEvent("Deleted pod %s, to recreate it with a new volume", m.Name)

@@ -16,7 +16,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/member/pd"
@@ -206,7 +206,7 @@ func TestUnjoinedPDIsReplaced(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := Cluster("demo", Bootstrapped)
-			f := SettledFakes(c)
+			f := Settled(c)
 			f.Add(Pod(c, naming.PD, 2, test.pod), Claim(c, naming.PD, 2, func(p *corev1.PersistentVolumeClaim) {
 				if test.claim != nil {
 					test.claim(p)
@@ -267,9 +267,9 @@ func TestDecideReplacementStep(t *testing.T) {
 
 // replacementFakes returns a settled cluster with the given demo-pd-1, its claim and the last PD.
 func replacementFakes(t *testing.T, c *v1alpha1.CellCluster, noted *desired.PDReplacement, pod, other PodModifier,
-	claim func(*corev1.PersistentVolumeClaim), spec func(*v1alpha1.CellCluster)) *Fakes {
+	claim func(*corev1.PersistentVolumeClaim), spec func(*v1alpha1.CellCluster)) *FakeDependencies {
 	t.Helper()
-	f := SettledFakes(c)
+	f := Settled(c)
 	last := c.Spec.PD.Replicas - 1
 	modify := []func(*corev1.PersistentVolumeClaim){withUID("old")}
 	if claim != nil {
@@ -288,7 +288,7 @@ func replacementFakes(t *testing.T, c *v1alpha1.CellCluster, noted *desired.PDRe
 	}
 	start, err := desired.StartConfigMap(c, startplan.Membership{State: startplan.ClusterExisting, Members: members}, noted)
 	require.NoError(t, err)
-	f.ConfigMaps.Add(start)
+	f.Add(start)
 	if spec != nil {
 		spec(c)
 	}

@@ -14,7 +14,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	"github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
@@ -24,8 +25,8 @@ import (
 )
 
 // withOutdatedPDs returns a settled cluster in which some PDs run an old spec.
-func withOutdatedPDs(c *v1alpha1.CellCluster, ordinals ...int32) *Fakes {
-	f := SettledFakes(c)
+func withOutdatedPDs(c *v1alpha1.CellCluster, ordinals ...int32) *FakeDependencies {
+	f := Settled(c)
 	for _, i := range ordinals {
 		modifyPod(f, i, Outdated)
 	}
@@ -33,7 +34,7 @@ func withOutdatedPDs(c *v1alpha1.CellCluster, ordinals ...int32) *Fakes {
 }
 
 // change modifies the pod of a PD.
-func modifyPod(f *Fakes, ordinal int32, modify ...PodModifier) {
+func modifyPod(f *FakeDependencies, ordinal int32, modify ...PodModifier) {
 	p := f.Pods.Get(Namespace, naming.Pod("demo", naming.PD, ordinal)).DeepCopy()
 	for _, m := range modify {
 		m(p)
@@ -49,7 +50,7 @@ func ledByPD(ordinal int32) StateModifier {
 }
 
 // preventReschedule puts a PD with a local volume on a cordoned node.
-func preventReschedule(f *Fakes, ordinal int32) *Fakes {
+func preventReschedule(f *FakeDependencies, ordinal int32) *FakeDependencies {
 	node := Node("node-x")
 	node.Spec.Unschedulable = true
 	volume := &corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("pv-pd-%d", ordinal)}}
@@ -61,7 +62,7 @@ func preventReschedule(f *Fakes, ordinal int32) *Fakes {
 }
 
 // terminateClaim marks the claim of a PD as being deleted.
-func terminateClaim(f *Fakes, c *v1alpha1.CellCluster, ordinal int32) *Fakes {
+func terminateClaim(f *FakeDependencies, c *v1alpha1.CellCluster, ordinal int32) *FakeDependencies {
 	f.Add(Claim(c, naming.PD, ordinal, func(p *corev1.PersistentVolumeClaim) { p.DeletionTimestamp = &metav1.Time{Time: Now()} }))
 	return f
 }
@@ -72,19 +73,19 @@ func TestDecideUpgrade(t *testing.T) {
 	two := Cluster("demo", Bootstrapped, func(c *v1alpha1.CellCluster) { c.Spec.PD.Replicas = 2 })
 	tests := map[string]struct {
 		cluster *v1alpha1.CellCluster
-		fakes   *Fakes
+		fakes   *FakeDependencies
 		state   *pdstate.Snapshot
 		do      manager.Action
 		target  string // "" for no step at all
 		message string
 	}{
-		"nothing to upgrade":            {old, SettledFakes(old), well, "", "", ""},
+		"nothing to upgrade":            {old, Settled(old), well, "", "", ""},
 		"a new cluster is not upgraded": {Cluster("demo"), withOutdatedPDs(old, 0), well, "", "", ""},
 		"the highest first":             {old, withOutdatedPDs(old, 0, 1, 2), well, "Restart", "demo-pd-2", "pd 0/3 upgraded; restarting pod demo-pd-2"},
 		"then the others":               {old, withOutdatedPDs(old, 0, 1), well, "Restart", "demo-pd-0", "pd 1/3 upgraded; restarting pod demo-pd-0"},
 		"the leader last":               {old, withOutdatedPDs(old, 1), well, "Restart", "demo-pd-1", "pd 2/3 upgraded; restarting pod demo-pd-1"},
 		"not while PD is unknown":       {old, withOutdatedPDs(old, 0), PDState(old, Stores(3), Unreachable), "", "demo-pd-0", "waiting to restart pod demo-pd-0: PD does not answer"},
-		"not while a PD is not ready": {old, func() *Fakes {
+		"not while a PD is not ready": {old, func() *FakeDependencies {
 			f := withOutdatedPDs(old, 0)
 			modifyPod(f, 2, Running)
 			return f
@@ -133,15 +134,17 @@ func TestRunUpgrade(t *testing.T) {
 		"another PD has died since": {func(_ *testing.T, r *fixture) { r.pd.StopMember("demo-pd-0") }, nil, "check the health of pod demo-pd-0"},
 		"another PD is sick":        {func(_ *testing.T, r *fixture) { r.pd.SetMode("demo-pd-0", pdsim.Garbage) }, nil, "check the health of pod demo-pd-0"},
 		"PD is silent":              {func(_ *testing.T, r *fixture) { r.pd.SetAllModes(pdsim.Panicking) }, nil, ""},
-		"the pod has changed since": {func(_ *testing.T, r *fixture) { modifyPod(r.Fakes, 2, func(p *corev1.Pod) { p.Labels["x"] = "y" }) }, nil, "the object has changed"},
-		"the pod cannot be deleted": {func(_ *testing.T, r *fixture) { r.Pods.SetError(Delete, errors.New("refused")) }, nil, "refused"},
+		"the pod has changed since": {func(_ *testing.T, r *fixture) {
+			modifyPod(r.FakeDependencies, 2, func(p *corev1.Pod) { p.Labels["x"] = "y" })
+		}, nil, "Precondition failed"},
+		"the pod cannot be deleted": {func(_ *testing.T, r *fixture) { r.Pods.SetError(controltest.Delete, errors.New("refused")) }, nil, "refused"},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			r := newFixture(withOutdatedPDs(c, 2))
 			AddStores(t, r.pd, c, 3)
 			factory := PDFactory(r.pd)
-			u, deps := operation("UpgradePD"), depsWith(r.Fakes, func(*observed.Cluster) pdapi.Client { return factory(r.pd.Endpoints()) })
+			u, deps := operation("UpgradePD"), depsWith(r.FakeDependencies, func(*observed.Cluster) pdapi.Client { return factory(r.pd.Endpoints()) })
 			v := r.Observe(c, PDState(c, Stores(3), ledByPD(1)))
 			step := u.Decide(v)
 			require.Equal(t, manager.Action("Restart"), step.Action)

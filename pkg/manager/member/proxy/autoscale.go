@@ -42,17 +42,17 @@ func (m *Manager) reconcileAutoscaler(ctx context.Context, c *observed.Cluster) 
 	want, live := desired.Autoscaler(c.Object), c.Proxy.Autoscaler
 	switch {
 	case want != nil:
-		changed, err := m.controls.Autoscalers.Apply(ctx, want, live)
+		changed, err := m.controls.HPAControl.Apply(ctx, want, live)
 		if changed {
-			m.controls.Events.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonScaling,
+			m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonScaling,
 				"Configured HorizontalPodAutoscaler %s for %d to %d proxies", want.Name, *want.Spec.MinReplicas, want.Spec.MaxReplicas)
 		}
 		return err
 	case live != nil && live.DeletionTimestamp == nil:
-		if err := m.controls.Autoscalers.Delete(ctx, live); err != nil {
+		if err := m.controls.HPAControl.Delete(ctx, live); err != nil {
 			return err
 		}
-		m.controls.Events.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonScaling,
+		m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonScaling,
 			"Deleted HorizontalPodAutoscaler %s, since spec.proxy.autoscaling is no longer set", live.Name)
 	}
 	return nil

@@ -13,7 +13,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	"github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/member/proxy"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
@@ -25,7 +26,7 @@ func withAutoscaling(c *v1alpha1.CellCluster) {
 }
 
 // handOverToAutoscaler makes an autoscaler scale the Deployment, currently to this many proxies.
-func handOverToAutoscaler(f *Fakes, replicas int32) {
+func handOverToAutoscaler(f *FakeDependencies, replicas int32) {
 	d := f.Deployments.Get(Namespace, "demo-proxy").DeepCopy()
 	d.Annotations[naming.AnnotationAutoscaled], d.Spec.Replicas = "true", &replicas
 	f.Add(d)
@@ -37,22 +38,22 @@ func TestDecideReplicas(t *testing.T) {
 	others := Cluster("demo", Bootstrapped, func(c *v1alpha1.CellCluster) { c.Spec.Proxy.Replicas = nil })
 	tests := map[string]struct {
 		cluster  *v1alpha1.CellCluster
-		fakes    func() *Fakes
+		fakes    func() *FakeDependencies
 		want     *int32
 		handOver *int32
 	}{
-		"the spec's":                                 {fixed, func() *Fakes { return SettledFakes(fixed) }, new(int32(2)), nil},
-		"the spec's, before there are any":           {fixed, func() *Fakes { return NewFakes() }, new(int32(2)), nil},
-		"autoscaled ones begin with the spec's":      {scaled, func() *Fakes { return NewFakes() }, new(int32(2)), nil},
-		"the number is handed over first":            {scaled, func() *Fakes { return SettledFakes(fixed) }, nil, new(int32(2))},
-		"then it is the autoscaler's":                {scaled, func() *Fakes { f := SettledFakes(fixed); handOverToAutoscaler(f, 7); return f }, nil, nil},
-		"an autoscaler does not begin with none":     {none, func() *Fakes { return NewFakes() }, new(int32(1)), nil},
-		"none are too few for it to begin":           {scaled, func() *Fakes { f := SettledFakes(fixed); handOverToAutoscaler(f, 0); return f }, nil, new(int32(1))},
-		"nobody names one: some to begin with":       {others, func() *Fakes { return NewFakes() }, new(int32(2)), nil},
-		"nobody names one: what there are":           {others, func() *Fakes { return SettledFakes(fixed) }, nil, new(int32(2))},
-		"nobody names one: whoever scales them":      {others, func() *Fakes { f := SettledFakes(fixed); handOverToAutoscaler(f, 7); return f }, nil, nil},
-		"nobody names one: none are as good":         {others, func() *Fakes { f := SettledFakes(fixed); handOverToAutoscaler(f, 0); return f }, nil, nil},
-		"without an autoscaler the spec's once more": {fixed, func() *Fakes { f := SettledFakes(fixed); handOverToAutoscaler(f, 7); return f }, new(int32(2)), nil},
+		"the spec's":                                 {fixed, func() *FakeDependencies { return Settled(fixed) }, new(int32(2)), nil},
+		"the spec's, before there are any":           {fixed, func() *FakeDependencies { return NewFakeDependencies() }, new(int32(2)), nil},
+		"autoscaled ones begin with the spec's":      {scaled, func() *FakeDependencies { return NewFakeDependencies() }, new(int32(2)), nil},
+		"the number is handed over first":            {scaled, func() *FakeDependencies { return Settled(fixed) }, nil, new(int32(2))},
+		"then it is the autoscaler's":                {scaled, func() *FakeDependencies { f := Settled(fixed); handOverToAutoscaler(f, 7); return f }, nil, nil},
+		"an autoscaler does not begin with none":     {none, func() *FakeDependencies { return NewFakeDependencies() }, new(int32(1)), nil},
+		"none are too few for it to begin":           {scaled, func() *FakeDependencies { f := Settled(fixed); handOverToAutoscaler(f, 0); return f }, nil, new(int32(1))},
+		"nobody names one: some to begin with":       {others, func() *FakeDependencies { return NewFakeDependencies() }, new(int32(2)), nil},
+		"nobody names one: what there are":           {others, func() *FakeDependencies { return Settled(fixed) }, nil, new(int32(2))},
+		"nobody names one: whoever scales them":      {others, func() *FakeDependencies { f := Settled(fixed); handOverToAutoscaler(f, 7); return f }, nil, nil},
+		"nobody names one: none are as good":         {others, func() *FakeDependencies { f := Settled(fixed); handOverToAutoscaler(f, 0); return f }, nil, nil},
+		"without an autoscaler the spec's once more": {fixed, func() *FakeDependencies { f := Settled(fixed); handOverToAutoscaler(f, 7); return f }, new(int32(2)), nil},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -66,12 +67,12 @@ func TestDecideReplicas(t *testing.T) {
 // The cluster changes from a fixed number to an autoscaler and back.
 func TestAutoscalerLifecycle(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
-	f := SettledFakes(c)
+	f := Settled(c)
 	withAutoscaling(c)
 	syncOnce(t, f, c, PDState(c, Stores(3)))
 	assert.Equal(t, []string{"keep replicas of Deployment demo-proxy", "apply Deployment demo-proxy", "apply HorizontalPodAutoscaler demo-proxy"}, f.Writes(),
 		"the number is kept before it is no longer asked for")
-	assert.Nil(t, f.Deployments.Get(Namespace, "demo-proxy").Spec.Replicas, "nobody asks for a number but the autoscaler")
+	assert.Equal(t, new(int32(2)), f.Deployments.Get(Namespace, "demo-proxy").Spec.Replicas, "the number survives")
 	assert.EqualValues(t, 8, f.Autoscalers.Get(Namespace, "demo-proxy").Spec.MaxReplicas)
 
 	syncOnce(t, f, c, PDState(c, Stores(3)))
@@ -94,10 +95,10 @@ func TestAutoscalerLifecycle(t *testing.T) {
 // The operator must not give up the field before it has handed over the number, or one proxy would remain.
 func TestFailedHandOver(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
-	f := SettledFakes(c)
+	f := Settled(c)
 	withAutoscaling(c)
-	f.Deployments.SetError(KeepReplicas, errors.New("etcd is gone"))
-	_, err := proxy.NewManager(f.Controls()).Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
+	f.Deployments.SetError(controltest.KeepReplicas, errors.New("etcd is gone"))
+	_, err := proxy.NewManager(f.Controls).Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
 	assert.ErrorContains(t, err, "etcd is gone")
 	assert.NotContains(t, f.Writes(), "apply Deployment demo-proxy")
 }
@@ -106,7 +107,7 @@ func TestFailedHandOver(t *testing.T) {
 func TestShouldHoldTemplate(t *testing.T) {
 	tests := map[string]struct {
 		change func(*v1alpha1.CellCluster)
-		stand  func(*Fakes, *v1alpha1.CellCluster)
+		stand  func(*FakeDependencies, *v1alpha1.CellCluster)
 		hold   bool
 	}{
 		"nothing changes": {func(*v1alpha1.CellCluster) {}, nil, false},
@@ -114,20 +115,20 @@ func TestShouldHoldTemplate(t *testing.T) {
 		"not theirs":      {func(c *v1alpha1.CellCluster) { c.Spec.PD.Image = "pd:2" }, nil, false},
 		"PD's too":        {func(c *v1alpha1.CellCluster) { c.Spec.PD.Image, c.Spec.Proxy.Image = "pd:2", "proxy:2" }, nil, true},
 		"the stores' too": {func(c *v1alpha1.CellCluster) { c.Spec.Store.Image, c.Spec.Proxy.Image = "store:2", "proxy:2" }, nil, true},
-		"the last store is behind": {func(c *v1alpha1.CellCluster) { c.Spec.Proxy.Image = "proxy:2" }, func(f *Fakes, c *v1alpha1.CellCluster) {
+		"the last store is behind": {func(c *v1alpha1.CellCluster) { c.Spec.Proxy.Image = "proxy:2" }, func(f *FakeDependencies, c *v1alpha1.CellCluster) {
 			f.Add(Pod(c, naming.Store, 2, Ready, Outdated))
 		}, true},
-		"PD's too, and a proxy is broken": {func(c *v1alpha1.CellCluster) { c.Spec.PD.Image, c.Spec.Proxy.Image = "pd:2", "proxy:2" }, func(f *Fakes, c *v1alpha1.CellCluster) {
+		"PD's too, and a proxy is broken": {func(c *v1alpha1.CellCluster) { c.Spec.PD.Image, c.Spec.Proxy.Image = "pd:2", "proxy:2" }, func(f *FakeDependencies, c *v1alpha1.CellCluster) {
 			f.Add(Pod(c, naming.Proxy, 0, Crashing(1, "bad flag"), Named("demo-proxy-7d9f-0")))
 		}, false},
-		"PD's too, and a proxy is starting": {func(c *v1alpha1.CellCluster) { c.Spec.PD.Image, c.Spec.Proxy.Image = "pd:2", "proxy:2" }, func(f *Fakes, c *v1alpha1.CellCluster) {
+		"PD's too, and a proxy is starting": {func(c *v1alpha1.CellCluster) { c.Spec.PD.Image, c.Spec.Proxy.Image = "pd:2", "proxy:2" }, func(f *FakeDependencies, c *v1alpha1.CellCluster) {
 			f.Add(Pod(c, naming.Proxy, 0, Age(10*time.Second), Running, Named("demo-proxy-7d9f-0")))
 		}, true},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			c := Cluster("demo", Bootstrapped)
-			f := SettledFakes(c)
+			f := Settled(c)
 			if test.stand != nil {
 				test.stand(f, c)
 			}
@@ -153,14 +154,14 @@ func TestShouldHoldTemplate(t *testing.T) {
 // While the template is held back, the number of proxies still follows the spec.
 func TestHeldProxiesScale(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
-	f := SettledFakes(c)
+	f := Settled(c)
 	c.Spec.PD.Image, c.Spec.Proxy.Image, c.Spec.Proxy.Replicas = "pd:2", "proxy:2", new(int32(4))
 	syncOnce(t, f, c, PDState(c, Stores(3)))
 	assert.Equal(t, "proxy:1", proxyImage(f))
 	assert.EqualValues(t, 4, *f.Deployments.Get(Namespace, "demo-proxy").Spec.Replicas)
 }
 
-func proxyImage(f *Fakes) string {
+func proxyImage(f *FakeDependencies) string {
 	var main corev1.Container
 	for _, c := range f.Deployments.Get(Namespace, "demo-proxy").Spec.Template.Spec.Containers {
 		if c.Name == string(naming.Proxy) {

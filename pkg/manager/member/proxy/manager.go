@@ -116,23 +116,23 @@ func (m *Manager) applyDeployment(ctx context.Context, c *observed.Cluster, r *m
 		}
 	}
 	if handOver != nil {
-		if err := m.controls.Replicas.KeepReplicas(ctx, live, *handOver); err != nil {
+		if err := m.controls.DeploymentControl.KeepReplicas(ctx, live, *handOver); err != nil {
 			return err
 		}
 	}
 	if live != nil {
 		manager.ReportRollout(r, naming.Proxy, &want.Spec.Template, &live.Spec.Template)
 	}
-	if _, err := m.controls.Deployments.Apply(ctx, want, live); err != nil {
+	if _, err := m.controls.DeploymentControl.Apply(ctx, want, live); err != nil {
 		return err
 	}
 	if live == nil {
-		m.controls.Events.Eventf(c.Object, corev1.EventTypeNormal, manager.EventCreated, "Created Deployment %s with %d proxies", want.Name, *replicas)
+		m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, manager.EventCreated, "Created Deployment %s with %d proxies", want.Name, *replicas)
 		return nil
 	}
 	manager.RecordRolloutEvent(c, naming.Proxy, &want.Spec.Template, &live.Spec.Template, m.controls)
 	if have, next := live.Spec.Replicas, cmp.Or(replicas, handOver); next != nil && have != nil && *have != *next {
-		m.controls.Events.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonScaling, "Scaled proxies from %d to %d", *have, *next)
+		m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonScaling, "Scaled proxies from %d to %d", *have, *next)
 	}
 	return nil
 }

@@ -15,7 +15,8 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	"github.com/deepfabric/elasticell-operator/pkg/control"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	"github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/member/proxy"
@@ -24,10 +25,10 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
 )
 
-func syncOnce(t *testing.T, f *Fakes, c *v1alpha1.CellCluster, state *pdstate.Snapshot) manager.Result {
+func syncOnce(t *testing.T, f *FakeDependencies, c *v1alpha1.CellCluster, state *pdstate.Snapshot) manager.Result {
 	t.Helper()
 	f.Reset()
-	r, err := proxy.NewManager(f.Controls()).Sync(t.Context(), f.Observe(c, state))
+	r, err := proxy.NewManager(f.Controls).Sync(t.Context(), f.Observe(c, state))
 	require.NoError(t, err)
 	return r
 }
@@ -36,19 +37,19 @@ func syncOnce(t *testing.T, f *Fakes, c *v1alpha1.CellCluster, state *pdstate.Sn
 func TestCanStart(t *testing.T) {
 	fresh, old := Cluster("demo"), Cluster("demo", Bootstrapped)
 	five := Cluster("demo", Bootstrapped, func(c *v1alpha1.CellCluster) { c.Spec.PD.Config.MaxReplicas = new(int32(5)) })
-	running := func() *Fakes {
-		f := NewFakes()
+	running := func() *FakeDependencies {
+		f := NewFakeDependencies()
 		f.ApplyWorkloads(old)
 		return f
 	}
-	volumes := func(n int32) *Fakes {
-		f := NewFakes()
+	volumes := func(n int32) *FakeDependencies {
+		f := NewFakeDependencies()
 		for i := range n {
 			f.Add(Claim(old, naming.Store, i, func(p *corev1.PersistentVolumeClaim) { p.Labels[naming.LabelStoreID] = fmt.Sprint(i + 1) }))
 		}
 		return f
 	}
-	woken := func(stores int32) *Fakes {
+	woken := func(stores int32) *FakeDependencies {
 		f := volumes(stores)
 		f.ApplyWorkloads(old)
 		d := f.Deployments.Get(Namespace, "demo-proxy").DeepCopy()
@@ -59,20 +60,20 @@ func TestCanStart(t *testing.T) {
 	}
 	tests := map[string]struct {
 		cluster *v1alpha1.CellCluster
-		fakes   *Fakes
+		fakes   *FakeDependencies
 		state   *pdstate.Snapshot
 		start   bool
 		message string
 	}{
-		"a new cluster":                           {fresh, NewFakes(), nil, false, "waiting to start proxies: PD or the first store is not available yet"},
-		"bootstrapped, not yet recorded":          {fresh, NewFakes(), PDState(fresh, Stores(3)), false, "waiting to start proxies: PD or the first store is not available yet"},
-		"PD does not answer":                      {old, NewFakes(), PDState(old, Stores(3), Unreachable), false, "waiting to start proxies: PD or the first store is not available yet"},
-		"PD has just elected":                     {old, NewFakes(), PDState(old, Stores(3), NewlyElectedLeader), false, "waiting to start proxies: PD or the first store is not available yet"},
-		"one store":                               {old, NewFakes(), PDState(old, Stores(1)), false, "waiting to start proxies until every cell can have all its replicas: 1 of 3 stores are up"},
-		"one of three is silent":                  {old, NewFakes(), PDState(old, Stores(3), SetStore(2, NotReporting)), false, "2 of 3 stores are up"},
-		"one of three is on its way":              {old, NewFakes(), PDState(old, Stores(3), SetStore(2, InState(pdapi.Down))), false, "2 of 3 stores are up"},
-		"three stores":                            {old, NewFakes(), PDState(old, Stores(3)), true, ""},
-		"three stores for five replicas":          {five, NewFakes(), PDState(five, Stores(3)), false, "3 of 5 stores are up"},
+		"a new cluster":                           {fresh, NewFakeDependencies(), nil, false, "waiting to start proxies: PD or the first store is not available yet"},
+		"bootstrapped, not yet recorded":          {fresh, NewFakeDependencies(), PDState(fresh, Stores(3)), false, "waiting to start proxies: PD or the first store is not available yet"},
+		"PD does not answer":                      {old, NewFakeDependencies(), PDState(old, Stores(3), Unreachable), false, "waiting to start proxies: PD or the first store is not available yet"},
+		"PD has just elected":                     {old, NewFakeDependencies(), PDState(old, Stores(3), NewlyElectedLeader), false, "waiting to start proxies: PD or the first store is not available yet"},
+		"one store":                               {old, NewFakeDependencies(), PDState(old, Stores(1)), false, "waiting to start proxies until every cell can have all its replicas: 1 of 3 stores are up"},
+		"one of three is silent":                  {old, NewFakeDependencies(), PDState(old, Stores(3), SetStore(2, NotReporting)), false, "2 of 3 stores are up"},
+		"one of three is on its way":              {old, NewFakeDependencies(), PDState(old, Stores(3), SetStore(2, InState(pdapi.Down))), false, "2 of 3 stores are up"},
+		"three stores":                            {old, NewFakeDependencies(), PDState(old, Stores(3)), true, ""},
+		"three stores for five replicas":          {five, NewFakeDependencies(), PDState(five, Stores(3)), false, "3 of 5 stores are up"},
 		"one of three, after a complete cluster":  {old, volumes(3), PDState(old, Stores(3), SetStore(1, NotReporting), SetStore(2, NotReporting)), false, "every cell can have most of its replicas: 1 of 2 stores are up"},
 		"two of three, after a complete cluster":  {old, volumes(3), PDState(old, Stores(3), SetStore(2, NotReporting)), true, ""},
 		"two of three that never were complete":   {old, volumes(2), PDState(old, Stores(2)), false, "2 of 3 stores are up"},
@@ -95,7 +96,7 @@ func TestCanStart(t *testing.T) {
 }
 
 func TestCreateProxies(t *testing.T) {
-	f, c := NewFakes(), Cluster("demo")
+	f, c := NewFakeDependencies(), Cluster("demo")
 	r := syncOnce(t, f, c, nil)
 	assert.Equal(t, []string{"apply Service demo-proxy", "apply PodDisruptionBudget demo-proxy"}, f.Writes(), "clients may know the name before there is anybody")
 	assert.Equal(t, []manager.Cause{{Reason: v1alpha1.ReasonWaitingForStores, Message: "waiting to start proxies: PD or the first store is not available yet"}}, r.Waits)
@@ -114,7 +115,7 @@ func TestCreateProxies(t *testing.T) {
 func TestSettledClusterCostsNothing(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
 	for name, state := range map[string]*pdstate.Snapshot{"PD answers": PDState(c, Stores(3)), "PD does not": nil} {
-		f := SettledFakes(c)
+		f := Settled(c)
 		assert.Equal(t, manager.Result{}, syncOnce(t, f, c, state), name)
 		assert.Empty(t, f.Writes(), name)
 		assert.Empty(t, f.Events.All(), name)
@@ -124,20 +125,24 @@ func TestSettledClusterCostsNothing(t *testing.T) {
 // Every change records an event, once.
 func TestChangesRecordEvents(t *testing.T) {
 	for name, test := range map[string]struct {
-		change func(f *Fakes, c *v1alpha1.CellCluster)
+		change func(f *FakeDependencies, c *v1alpha1.CellCluster)
 		want   []string
 	}{
-		"another number": {func(_ *Fakes, c *v1alpha1.CellCluster) { c.Spec.Proxy.Replicas = new(int32(5)) }, []string{"Normal Scaling: Scaled proxies from 2 to 5"}},
-		"another image":  {func(_ *Fakes, c *v1alpha1.CellCluster) { c.Spec.Proxy.Image = "proxy:2" }, []string{"Normal RollingUpdate: Started rolling out the new proxy spec"}},
-		"a Service that is gone": {func(f *Fakes, _ *v1alpha1.CellCluster) { f.Services.Remove(f.Services.Get(Namespace, "demo-proxy")) },
+		"another number": {func(_ *FakeDependencies, c *v1alpha1.CellCluster) { c.Spec.Proxy.Replicas = new(int32(5)) }, []string{"Normal Scaling: Scaled proxies from 2 to 5"}},
+		"another image":  {func(_ *FakeDependencies, c *v1alpha1.CellCluster) { c.Spec.Proxy.Image = "proxy:2" }, []string{"Normal RollingUpdate: Started rolling out the new proxy spec"}},
+		"a Service that is gone": {func(f *FakeDependencies, _ *v1alpha1.CellCluster) {
+			f.Services.Remove(f.Services.Get(Namespace, "demo-proxy"))
+		},
 			[]string{"Normal Applied: Updated Service demo-proxy to match the spec"}},
-		"a budget that is gone": {func(f *Fakes, _ *v1alpha1.CellCluster) { f.Budgets.Remove(f.Budgets.Get(Namespace, "demo-proxy")) },
+		"a budget that is gone": {func(f *FakeDependencies, _ *v1alpha1.CellCluster) {
+			f.Budgets.Remove(f.Budgets.Get(Namespace, "demo-proxy"))
+		},
 			[]string{"Normal Applied: Updated PodDisruptionBudget demo-proxy to match the spec"}},
-		"autoscaling": {func(_ *Fakes, c *v1alpha1.CellCluster) { withAutoscaling(c) }, []string{"Normal Scaling: Configured HorizontalPodAutoscaler demo-proxy for 1 to 8 proxies"}},
+		"autoscaling": {func(_ *FakeDependencies, c *v1alpha1.CellCluster) { withAutoscaling(c) }, []string{"Normal Scaling: Configured HorizontalPodAutoscaler demo-proxy for 1 to 8 proxies"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := Cluster("demo", Bootstrapped)
-			f := SettledFakes(c)
+			f := Settled(c)
 			syncOnce(t, f, c, PDState(c, Stores(3)))
 			test.change(f, c)
 			syncOnce(t, f, c, PDState(c, Stores(3)))
@@ -150,7 +155,7 @@ func TestChangesRecordEvents(t *testing.T) {
 
 func TestScaleProxies(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
-	f := SettledFakes(c)
+	f := Settled(c)
 	c.Spec.Proxy.Replicas = new(int32(5))
 	r := syncOnce(t, f, c, PDState(c, Stores(3)))
 	assert.Equal(t, []string{"apply Deployment demo-proxy"}, f.Writes())
@@ -165,7 +170,7 @@ func TestScaleProxies(t *testing.T) {
 // replaces no proxy that works.
 func TestHeldUpdates(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
-	f := SettledFakes(c)
+	f := Settled(c)
 	c.Spec.UpdatePolicy = &v1alpha1.UpdatePolicy{Mode: v1alpha1.ManualUpdates}
 	c.Spec.Proxy.Image, c.Spec.Proxy.Replicas = "proxy:2", new(int32(3))
 	image := func() string { return f.Deployments.Get("ns", "demo-proxy").Spec.Template.Spec.Containers[0].Image }
@@ -186,14 +191,14 @@ func TestHeldUpdates(t *testing.T) {
 // A new launcher alone does not restart the proxies.
 func TestNewLauncherRestartsNothing(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
-	f := SettledFakes(c)
+	f := Settled(c)
 	v := f.Observe(c, PDState(c, Stores(3)))
 	v.LauncherImage = "launcher:new"
-	_, err := proxy.NewManager(f.Controls()).Sync(t.Context(), v)
+	_, err := proxy.NewManager(f.Controls).Sync(t.Context(), v)
 	require.NoError(t, err)
 	assert.Empty(t, f.Writes())
 	v.Object.Spec.Proxy.Image = "proxy:2"
-	_, err = proxy.NewManager(f.Controls()).Sync(t.Context(), v)
+	_, err = proxy.NewManager(f.Controls).Sync(t.Context(), v)
 	require.NoError(t, err)
 	assert.Equal(t, []string{"apply Deployment demo-proxy"}, f.Writes())
 	assert.Equal(t, "launcher:new", desired.LauncherImage(&f.Deployments.Get("ns", "demo-proxy").Spec.Template))
@@ -202,26 +207,26 @@ func TestNewLauncherRestartsNothing(t *testing.T) {
 func TestReportProblems(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
 	t.Run("a foreign object has the name", func(t *testing.T) {
-		f := SettledFakes(c)
+		f := Settled(c)
 		f.Deployments.Remove(f.Deployments.Get("ns", "demo-proxy"))
-		f.Deployments.SetError(Apply, &control.ConflictError{Kind: "Deployment", Name: "demo-proxy", Cause: "it has no owner"})
-		r, err := proxy.NewManager(f.Controls()).Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
+		f.Deployments.SetError(controltest.Apply, &control.ConflictError{Kind: "Deployment", Name: "demo-proxy", Cause: "it has no owner"})
+		r, err := proxy.NewManager(f.Controls).Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
 		require.Error(t, err)
 		require.Len(t, r.Problems, 1)
 		assert.Equal(t, v1alpha1.ReasonNameConflict, r.Problems[0].Reason)
 		assert.Empty(t, f.Events.All())
 	})
 	t.Run("a proxy that crashes", func(t *testing.T) {
-		f := SettledFakes(c)
+		f := Settled(c)
 		f.Add(Pod(c, naming.Proxy, 0, Crashing(1, "bad config"), Named("demo-proxy-7d9f-0")))
 		r := syncOnce(t, f, c, PDState(c, Stores(3)))
 		require.Len(t, r.Problems, 1)
 		assert.Equal(t, v1alpha1.ReasonPodFailing, r.Problems[0].Reason)
 	})
 	t.Run("a Service that cannot be written keeps nothing else from being written", func(t *testing.T) {
-		f := NewFakes()
-		f.Services.SetError(Apply, errors.New("refused"))
-		_, err := proxy.NewManager(f.Controls()).Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
+		f := NewFakeDependencies()
+		f.Services.SetError(controltest.Apply, errors.New("refused"))
+		_, err := proxy.NewManager(f.Controls).Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
 		require.Error(t, err)
 		assert.Equal(t, []string{"apply PodDisruptionBudget demo-proxy", "apply Deployment demo-proxy"}, f.Writes())
 	})

@@ -189,7 +189,7 @@ func deleteClaimAndPod(ctx context.Context, t *manager.Turn) error {
 		return fmt.Errorf("get pod %s: %w", m.Name, err)
 	}
 	if !m.ClaimTerminating() {
-		if err := t.Controls.Claims.Delete(ctx, m.Claim); err != nil {
+		if err := t.Controls.PVCControl.Delete(ctx, m.Claim); err != nil {
 			return err
 		}
 		t.RecordEvent("Deleted volume claim %s, whose store is a tombstone", m.Claim.Name)
@@ -197,7 +197,7 @@ func deleteClaimAndPod(ctx context.Context, t *manager.Turn) error {
 	if pod == nil || pod.DeletionTimestamp != nil || m.Pod == nil || m.Pod.UID != pod.UID {
 		return nil
 	}
-	if err := t.Controls.Pods.Delete(ctx, pod); err != nil {
+	if err := t.Controls.PodControl.Delete(ctx, pod); err != nil {
 		return err
 	}
 	t.RecordEvent("Deleted pod %s, to recreate it with a new volume", m.Name)

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
 )
@@ -22,7 +22,7 @@ func (r *fixture) storeState(ordinal int32) pdapi.StoreState {
 // A store becomes a tombstone once two observations, a heartbeat apart, have found it drained.
 func TestTombstoneNeedsTwoObservations(t *testing.T) {
 	c := clusterWithStores(4)
-	r := newFixture(t, c, SettledFakes(c))
+	r := newFixture(t, c, Settled(c))
 	c.Spec.Store.Replicas = 3
 	begin, finish := operation("RemoveStore"), operation("FinishStoreRemoval")
 	for rounds := 0; r.storeState(3) == pdapi.Up; rounds++ {
@@ -53,7 +53,7 @@ func TestTombstoneNeedsTwoObservations(t *testing.T) {
 // A drain cannot be undone, so it starts only if all stores are healthy at that moment.
 func TestDrainNeedsFullHealth(t *testing.T) {
 	c := clusterWithStores(5)
-	r := newFixture(t, c, SettledFakes(c))
+	r := newFixture(t, c, Settled(c))
 	c.Spec.Store.Replicas = 4
 	begin := operation("RemoveStore")
 	r.runStep(begin)

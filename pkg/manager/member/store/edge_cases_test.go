@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
@@ -33,7 +33,7 @@ func TestNoRestartLosesVolume(t *testing.T) {
 		r.advance(time.Second)
 	}
 
-	f = SettledFakes(c)
+	f = Settled(c)
 	for i := range int32(3) {
 		f.Add(Pod(c, naming.Store, i, Age(time.Hour), Ready))
 	}
@@ -68,7 +68,7 @@ func TestClaimAndPodDeletedTogether(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithStores(3)
-			r := newFixture(t, c, SettledFakes(c))
+			r := newFixture(t, c, Settled(c))
 			require.NoError(t, r.pd.MarkTombstone(r.ids[1]))
 			claim := Claim(c, naming.Store, 1)
 			claimAnnotation(naming.AnnotationReplacing, strconv.FormatUint(r.ids[1], 10))(claim)

@@ -44,7 +44,7 @@ func evictingLeadersSince(p *corev1.Pod, purpose string) time.Time {
 // on, and for which purpose.
 func markLeaderEviction(ctx context.Context, t *manager.Turn) error {
 	value := t.Cluster.Now.UTC().Format(time.RFC3339) + " " + t.Purpose
-	return t.Controls.Pods.PatchMetadata(ctx, t.Member.Pod, control.Metadata{Annotations: map[string]*string{naming.AnnotationEvicting: &value}})
+	return t.Controls.PodControl.PatchMetadata(ctx, t.Member.Pod, control.Metadata{Annotations: map[string]*string{naming.AnnotationEvicting: &value}})
 }
 
 const endEviction manager.Action = "EndLeaderEviction"
@@ -69,7 +69,7 @@ func NextLeaderReturn(c *observed.Cluster, _ *manager.Conditions) *manager.Step 
 // status say that the window was too short.
 func RunLeaderReturn(ctx context.Context, t *manager.Turn) error {
 	marks := map[string]*string{naming.AnnotationEvicting: nil, naming.AnnotationInterrupted: new("true")}
-	if err := t.Controls.Pods.PatchMetadata(ctx, t.Member.Pod, control.Metadata{Annotations: marks}); err != nil {
+	if err := t.Controls.PodControl.PatchMetadata(ctx, t.Member.Pod, control.Metadata{Annotations: marks}); err != nil {
 		return err
 	}
 	t.RecordEvent("Stopped moving the leaders away from pod %s, since updates are held back again", t.Member.Name)

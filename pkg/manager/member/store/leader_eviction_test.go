@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/member/store"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
@@ -169,7 +169,7 @@ func TestIsDrained(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			v := SettledFakes(c).Observe(c, test.state)
+			v := Settled(c).Observe(c, test.state)
 			v.Store.Member(3).ListedCells = test.cells
 			assert.Equal(t, test.want, store.IsDrained(v, v.Store.Member(3)))
 		})

@@ -84,7 +84,7 @@ func (m *Manager) applyStatefulSet(ctx context.Context, c *observed.Cluster, rep
 		return err
 	}
 	if have := c.Store.Replicas(); c.Store.StatefulSet != nil && have < replicas {
-		m.controls.Events.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonScaling, "Scaled stores from %d to %d", have, replicas)
+		m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonScaling, "Scaled stores from %d to %d", have, replicas)
 	}
 	return nil
 }
@@ -101,7 +101,7 @@ func (m *Manager) annotateLocations(ctx context.Context, c *observed.Cluster) er
 			continue
 		}
 		at := observed.LocationOf(c.Object.Spec.Store.LocationLabels, p.Spec.NodeName, c.Nodes[p.Spec.NodeName])
-		errs = append(errs, m.controls.Pods.PatchMetadata(ctx, p, control.Metadata{
+		errs = append(errs, m.controls.PodControl.PatchMetadata(ctx, p, control.Metadata{
 			Annotations: map[string]*string{naming.AnnotationZone: &at.Zone, naming.AnnotationRack: &at.Rack},
 		}))
 	}

@@ -14,7 +14,8 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	"github.com/deepfabric/elasticell-operator/pkg/control"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	"github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/member/store"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
@@ -22,19 +23,21 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
 )
 
-func syncOnce(t *testing.T, f *Fakes, c *v1alpha1.CellCluster, state *pdstate.Snapshot) manager.Result {
+func syncOnce(t *testing.T, f *FakeDependencies, c *v1alpha1.CellCluster, state *pdstate.Snapshot) manager.Result {
 	t.Helper()
 	f.Reset()
-	r, err := store.NewManager(f.Controls()).Sync(t.Context(), f.Observe(c, state))
+	r, err := store.NewManager(f.Controls).Sync(t.Context(), f.Observe(c, state))
 	require.NoError(t, err)
 	return r
 }
 
-func appliedReplicas(f *Fakes) int32 { return *f.StatefulSets.Get("ns", "demo-store").Spec.Replicas }
+func appliedReplicas(f *FakeDependencies) int32 {
+	return *f.StatefulSets.Get("ns", "demo-store").Spec.Replicas
+}
 
 // Until its bootstrap is recorded, the first store runs alone.
 func TestFirstStoreAlone(t *testing.T) {
-	f, c := NewFakes(), Cluster("demo")
+	f, c := NewFakeDependencies(), Cluster("demo")
 	syncOnce(t, f, c, nil)
 	assert.Equal(t, []string{"apply Service demo-store-peer", "apply PodDisruptionBudget demo-store", "apply PodDisruptionBudget demo-store-evictable"}, f.Writes(), "no store without a PD")
 
@@ -59,7 +62,7 @@ func TestFirstStoreAlone(t *testing.T) {
 
 func TestHealthyClusterNeedsNoWrites(t *testing.T) {
 	c := clusterWithStores(3)
-	f := SettledFakes(c)
+	f := Settled(c)
 	assert.Equal(t, manager.Result{}, syncOnce(t, f, c, PDState(c, Stores(3))))
 	assert.Empty(t, f.Writes())
 	assert.Empty(t, f.Events.All())
@@ -72,7 +75,7 @@ func TestPDNotAnswering(t *testing.T) {
 		"never answered": nil, "unreachable": PDState(c, Stores(3), Unreachable), "stale": PDState(c, Stores(3), Stale), "a newly elected leader": PDState(c, Stores(3), NewlyElectedLeader),
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := SettledFakes(c)
+			f := Settled(c)
 			r := syncOnce(t, f, c, state)
 			assert.Empty(t, f.Writes())
 			assert.Empty(t, r.Problems, "of unknown stores nothing is said")
@@ -97,8 +100,8 @@ func TestAnnotateLocations(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			f := SettledFakes(c)
-			for _, p := range f.Pods.List(Namespace, "demo") {
+			f := Settled(c)
+			for _, p := range f.Pods.List(Namespace) {
 				if p.Labels[naming.LabelComponent] == "store" {
 					f.Pods.Remove(p)
 				}
@@ -114,14 +117,14 @@ func TestAnnotateLocations(t *testing.T) {
 		})
 	}
 	t.Run("one that fails does not keep the others from being told", func(t *testing.T) {
-		f := SettledFakes(c)
+		f := Settled(c)
 		for i := range int32(2) {
 			f.Add(Pod(c, naming.Store, i, scheduled))
 		}
-		f.Pods.SetError(Patch, errors.New("refused"))
-		_, err := store.NewManager(f.Controls()).Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
+		f.Pods.SetError(controltest.Patch, errors.New("refused"))
+		_, err := store.NewManager(f.Controls).Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
 		assert.ErrorContains(t, err, "refused")
-		assert.Equal(t, 2, f.Pods.Count(Patch))
+		assert.Equal(t, 2, f.Pods.Count(controltest.Patch))
 	})
 }
 
@@ -151,7 +154,7 @@ func TestReportStores(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			r := syncOnce(t, SettledFakes(c), c, test.state)
+			r := syncOnce(t, Settled(c), c, test.state)
 			assert.Equal(t, listOfOne(test.wait), r.Waits)
 			assert.Equal(t, listOfOne(test.problem), r.Problems)
 		})
@@ -174,7 +177,7 @@ func listOfOne(n manager.Cause) []manager.Cause {
 
 func TestProblemsAreReported(t *testing.T) {
 	c := clusterWithStores(3)
-	f := SettledFakes(c)
+	f := Settled(c)
 	f.Add(Claim(c, naming.Store, 3, func(p *corev1.PersistentVolumeClaim) {
 		p.Spec.VolumeName, p.Spec.StorageClassName, p.Status.Phase = "", new("fast"), corev1.ClaimPending
 	}))
@@ -182,9 +185,9 @@ func TestProblemsAreReported(t *testing.T) {
 	require.Len(t, r.Problems, 1)
 	assert.Contains(t, r.Problems[0].Message, `spec.store.storageClassName: StorageClass "fast" does not exist`)
 
-	f = NewFakes()
-	f.Services.SetError(Apply, &control.ConflictError{Kind: "Service", Name: "demo-store-peer", Cause: "it has no owner"})
-	r, err := store.NewManager(f.Controls()).Sync(t.Context(), f.Observe(c, nil))
+	f = NewFakeDependencies()
+	f.Services.SetError(controltest.Apply, &control.ConflictError{Kind: "Service", Name: "demo-store-peer", Cause: "it has no owner"})
+	r, err := store.NewManager(f.Controls).Sync(t.Context(), f.Observe(c, nil))
 	require.Error(t, err)
 	assert.Equal(t, v1alpha1.ReasonNameConflict, r.Problems[0].Reason)
 	assert.Equal(t, []string{"apply PodDisruptionBudget demo-store", "apply PodDisruptionBudget demo-store-evictable", "apply StatefulSet demo-store"}, f.Writes(), "the rest goes on")
@@ -194,7 +197,7 @@ func TestProblemsAreReported(t *testing.T) {
 // does not answer.
 func TestRepair(t *testing.T) {
 	c := clusterWithStores(3)
-	f := SettledFakes(c)
+	f := Settled(c)
 	f.Add(Pod(c, naming.Store, 1, Crashing(1, "x"), AtLocation("z", "r"), Outdated), Pod(c, naming.Store, 2, Crashing(1, "x"), AtLocation("z", "r"), Outdated))
 	r := syncOnce(t, f, c, nil)
 	assert.Equal(t, []string{"delete Pod demo-store-1"}, f.Writes(), "one at a time")

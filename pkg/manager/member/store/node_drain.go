@@ -198,7 +198,7 @@ func setEvictableLabel(ctx context.Context, t *manager.Turn, value *string) erro
 		if observed.HasEvictableLabel(p) == (value != nil) || p.DeletionTimestamp != nil {
 			continue
 		}
-		if err := t.Controls.Pods.PatchMetadata(ctx, p, control.Metadata{Labels: map[string]*string{naming.LabelEvictable: value}}); err != nil {
+		if err := t.Controls.PodControl.PatchMetadata(ctx, p, control.Metadata{Labels: map[string]*string{naming.LabelEvictable: value}}); err != nil {
 			return err
 		}
 	}

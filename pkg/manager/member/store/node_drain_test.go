@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
@@ -22,7 +22,7 @@ import (
 // A pod on a cordoned node may be evicted once its store leads nothing, and no longer once the node is uncordoned.
 func TestNodeDrainMovesLeadersFirst(t *testing.T) {
 	c := clusterWithStores(3)
-	r := newFixture(t, c, SettledFakes(c))
+	r := newFixture(t, c, Settled(c))
 	node := Node("node-1")
 	node.Spec.Unschedulable = true
 	r.Add(node)
@@ -75,7 +75,7 @@ func TestNodeDrainMovesLeadersFirst(t *testing.T) {
 // If two nodes are drained at once, nobody knows which store Kubernetes is asked to evict first.
 func TestTwoNodesAreDrained(t *testing.T) {
 	c := clusterWithStores(3)
-	r := newFixture(t, c, SettledFakes(c))
+	r := newFixture(t, c, Settled(c))
 	for _, name := range []string{"node-0", "node-1"} {
 		node := Node(name)
 		node.Spec.Unschedulable = true
@@ -134,7 +134,7 @@ func TestLeaderReturnsBeforeRestart(t *testing.T) {
 	for name, o := range map[string]*manager.Operation{"upgrade": operation("UpgradeStore"), "drain of a node": operation("EvictStore")} {
 		t.Run(name, func(t *testing.T) {
 			c := clusterWithStores(3)
-			f := SettledFakes(c)
+			f := Settled(c)
 			if name == "upgrade" {
 				f = withOutdatedStores(c, 1)
 			}

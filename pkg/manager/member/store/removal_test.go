@@ -13,7 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
@@ -100,7 +100,7 @@ func TestDecideRemoval(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			c := cluster(4)
-			f := SettledFakes(c)
+			f := Settled(c)
 			if test.retired {
 				claim := Claim(c, naming.Store, 3, Retired)
 				if test.marked {
@@ -148,9 +148,9 @@ func TestDecideRemovalPreconditions(t *testing.T) {
 	state := PDState(c, Stores(4), SetStore(4, InState(pdapi.Down)))
 	fewer := Cluster("demo", Bootstrapped, storeReplicas(3))
 	fresh := Cluster("demo", storeReplicas(3))
-	assert.Nil(t, decide("DrainStoreAgain FinishStoreRemoval RemoveStore", SettledFakes(c).Observe(fresh, state)), "before the bootstrap")
-	assert.Nil(t, decide("DrainStoreAgain FinishStoreRemoval RemoveStore", NewFakes().Observe(fewer, state)), "without a StatefulSet")
-	unknown := SettledFakes(c).Observe(fewer, nil)
+	assert.Nil(t, decide("DrainStoreAgain FinishStoreRemoval RemoveStore", Settled(c).Observe(fresh, state)), "before the bootstrap")
+	assert.Nil(t, decide("DrainStoreAgain FinishStoreRemoval RemoveStore", NewFakeDependencies().Observe(fewer, state)), "without a StatefulSet")
+	unknown := Settled(c).Observe(fewer, nil)
 	assert.Nil(t, decide("DrainStoreAgain FinishStoreRemoval", unknown))
 	step := decide("RemoveStore", unknown)
 	require.NotNil(t, step, "before PD has answered")
@@ -162,4 +162,8 @@ func unknownToPD(id uint64) StateModifier {
 	return func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) {
 		s.Stores = slices.DeleteFunc(s.Stores, func(x pdapi.Store) bool { return x.ID == id })
 	}
+}
+
+func storeReplicas(n int32) func(*v1alpha1.CellCluster) {
+	return func(c *v1alpha1.CellCluster) { c.Spec.Store.Replicas = n }
 }

@@ -14,7 +14,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/member/store"
@@ -145,7 +145,7 @@ func TestDecideFailover(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			c := Cluster("demo", Bootstrapped, storeReplicas(max(test.have, 3)))
-			f := SettledFakes(c)
+			f := Settled(c)
 			n := c.Spec.Store.Replicas
 			f.Add(Claim(c, naming.Store, 1, test.claim...))
 			if test.last != nil {
@@ -214,7 +214,7 @@ func TestDecideReplacement(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			c := Cluster("demo", Bootstrapped, storeReplicas(test.have))
-			f := SettledFakes(c)
+			f := Settled(c)
 			f.Add(Claim(c, naming.Store, 1, test.claim...))
 			state := PDState(c, append([]StateModifier{Stores(test.have)}, test.state...)...)
 			c.Spec.Store.Replicas = 3
@@ -313,7 +313,7 @@ func TestDecideNodeDrain(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			c := Cluster("demo", Bootstrapped)
-			f := SettledFakes(c)
+			f := Settled(c)
 			n := Node("node-1")
 			if test.node != nil {
 				test.node(n)
@@ -330,7 +330,7 @@ func TestDecideNodeDrain(t *testing.T) {
 			}
 			start, err := desired.StartConfigMap(c, startplan.Membership{State: startplan.ClusterExisting, Members: []startplan.PDMember{desired.PDMember(c, 0)}}, test.noted)
 			require.NoError(t, err)
-			f.ConfigMaps.Add(start)
+			f.Add(start)
 			v := f.Observe(c, PDState(c, append([]StateModifier{Stores(3)}, test.state...)...))
 			v.DrainTaints = []string{"example.com/maintenance"}
 			step := decide("RevokeEviction EvictStore", v)
@@ -350,7 +350,7 @@ func TestDecideNodeDrain(t *testing.T) {
 func TestIsDrainedWithoutReport(t *testing.T) {
 	c := Cluster("demo", Bootstrapped, storeReplicas(4))
 	v := func(m ...StateModifier) *observed.Cluster {
-		return SettledFakes(c).Observe(c, PDState(c, append([]StateModifier{Stores(4)}, m...)...))
+		return Settled(c).Observe(c, PDState(c, append([]StateModifier{Stores(4)}, m...)...))
 	}
 	dead := v(notReportingFor(2, time.Hour), removedFromCells(2, 4))
 	assert.True(t, store.IsDrainedWithoutReport(dead, dead.Store.Member(1)))

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/member/store"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
@@ -50,7 +50,7 @@ func TestWindowClosesDuringUpgrade(t *testing.T) {
 // What has begun to leave is told again to do so, whether or not updates are held back.
 func TestHeldUpdatesLetRemovalFinish(t *testing.T) {
 	c := clusterWithStores(4)
-	f := SettledFakes(c)
+	f := Settled(c)
 	f.Add(Claim(c, naming.Store, 3, Retired))
 	modifyPod(f, 3, markedForEviction(f, time.Minute, "remove"))
 	state := PDState(c, Stores(4))
@@ -72,7 +72,7 @@ func TestHeldRemovals(t *testing.T) {
 		"PD drains the last one already": {[]StateModifier{SetStore(5, InState(pdapi.Down))}, []string{"remove demo-store-3"}},
 	} {
 		c := clusterWithStores(5)
-		f, state := SettledFakes(c), PDState(c, append([]StateModifier{Stores(5)}, test.state...)...)
+		f, state := Settled(c), PDState(c, append([]StateModifier{Stores(5)}, test.state...)...)
 		c.Spec.Store.Replicas = 3
 		holdUpdates(c)
 		assert.Equal(t, test.want, syncOnce(t, f, c, state).Held, name)

@@ -15,8 +15,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	. "github.com/deepfabric/elasticell-operator/pkg/control/controltest"
 	"github.com/deepfabric/elasticell-operator/pkg/controller/cellcluster"
+	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
@@ -27,7 +27,7 @@ import (
 )
 
 // modifyPod replaces the pod of a store with a modified copy.
-func modifyPod(f *Fakes, ordinal int32, modify ...PodModifier) {
+func modifyPod(f *FakeDependencies, ordinal int32, modify ...PodModifier) {
 	p := f.Pods.Get(Namespace, naming.Pod("demo", naming.Store, ordinal)).DeepCopy()
 	for _, m := range modify {
 		m(p)
@@ -36,8 +36,8 @@ func modifyPod(f *Fakes, ordinal int32, modify ...PodModifier) {
 }
 
 // withOutdatedStores returns a healthy cluster in which some stores run an older spec.
-func withOutdatedStores(c *v1alpha1.CellCluster, ordinals ...int32) *Fakes {
-	f := SettledFakes(c)
+func withOutdatedStores(c *v1alpha1.CellCluster, ordinals ...int32) *FakeDependencies {
+	f := Settled(c)
 	for _, i := range ordinals {
 		modifyPod(f, i, Outdated)
 	}
@@ -46,7 +46,7 @@ func withOutdatedStores(c *v1alpha1.CellCluster, ordinals ...int32) *Fakes {
 
 // markedForEviction marks a pod as one whose leaders have been moving away for a given time. Without a
 // purpose, it is the current upgrade.
-func markedForEviction(f *Fakes, before time.Duration, purpose string) PodModifier {
+func markedForEviction(f *FakeDependencies, before time.Duration, purpose string) PodModifier {
 	return func(p *corev1.Pod) {
 		if purpose == "" {
 			set := f.StatefulSets.Get(Namespace, "demo-store")
@@ -59,7 +59,7 @@ func markedForEviction(f *Fakes, before time.Duration, purpose string) PodModifi
 func TestDecideUpgrade(t *testing.T) {
 	c := clusterWithStores(3)
 	well := PDState(c, Stores(3))
-	marked := func(ordinal int32, before time.Duration, purpose string, outdated ...int32) *Fakes {
+	marked := func(ordinal int32, before time.Duration, purpose string, outdated ...int32) *FakeDependencies {
 		f := withOutdatedStores(c, outdated...)
 		modifyPod(f, ordinal, markedForEviction(f, before, purpose))
 		return f
@@ -67,13 +67,13 @@ func TestDecideUpgrade(t *testing.T) {
 	proceeding := Cluster("demo", Bootstrapped, proceedOnTimeout)
 	tests := map[string]struct {
 		cluster *v1alpha1.CellCluster
-		fakes   *Fakes
+		fakes   *FakeDependencies
 		state   *pdstate.Snapshot
 		do      manager.Action
 		target  string // "" for no step
 		message string
 	}{
-		"nothing to upgrade":               {c, SettledFakes(c), well, "", "", ""},
+		"nothing to upgrade":               {c, Settled(c), well, "", "", ""},
 		"a new cluster is not upgraded":    {Cluster("demo"), withOutdatedStores(c, 0), well, "", "", ""},
 		"the highest first":                {c, withOutdatedStores(c, 0, 1, 2), well, "Mark", "demo-store-2", "store 0/3 upgraded; moving the leaders away from pod demo-store-2"},
 		"its leaders are on the move":      {c, marked(2, time.Minute, "", 0, 1, 2), well, "EvictLeaders", "demo-store-2", "moving the leaders away"},
@@ -88,7 +88,7 @@ func TestDecideUpgrade(t *testing.T) {
 		"not while a cell lacks a peer": {c, withOutdatedStores(c, 0), PDState(c, Stores(3), func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) {
 			s.Cells[2].Peers = s.Cells[2].Peers[:2]
 		}), "", "demo-store-0", "waiting to restart pod demo-store-0: cell 102 has 2 of 3 replicas"},
-		"not while a PD is not ready": {c, func() *Fakes {
+		"not while a PD is not ready": {c, func() *FakeDependencies {
 			f := withOutdatedStores(c, 0)
 			f.Add(Pod(c, naming.PD, 1, Running))
 			return f
@@ -112,7 +112,7 @@ func TestDecideUpgrade(t *testing.T) {
 
 // fixture runs operations against a fake PD and its stores.
 type fixture struct {
-	*Fakes
+	*FakeDependencies
 	t        *testing.T
 	c        *v1alpha1.CellCluster
 	pd       *pdsim.PD
@@ -122,9 +122,9 @@ type fixture struct {
 	requeues []time.Duration
 }
 
-func newFixture(t *testing.T, c *v1alpha1.CellCluster, f *Fakes) *fixture {
+func newFixture(t *testing.T, c *v1alpha1.CellCluster, f *FakeDependencies) *fixture {
 	t.Helper()
-	r := &fixture{Fakes: f, t: t, c: c, now: Now()}
+	r := &fixture{FakeDependencies: f, t: t, c: c, now: Now()}
 	r.pd = NewPD(c, func(config *pdsim.Config) {
 		config.Now = func() time.Time { return r.now }
 		config.MaxReplicas = int(*c.Spec.PD.Config.MaxReplicas)
@@ -137,7 +137,7 @@ func newFixture(t *testing.T, c *v1alpha1.CellCluster, f *Fakes) *fixture {
 
 // deps returns what operations act with.
 func (r *fixture) deps() *manager.Deps {
-	return &manager.Deps{Controls: r.Controls(), NewClient: r.client, Requeue: func(_ *observed.Cluster, after time.Duration) {
+	return &manager.Deps{Controls: r.Controls, NewClient: r.client, Requeue: func(_ *observed.Cluster, after time.Duration) {
 		r.requeues = append(r.requeues, after)
 	}}
 }
@@ -237,7 +237,7 @@ func TestUpgradeWithLeaders(t *testing.T) {
 		r := newFixture(t, c, withOutdatedStores(c, 0))
 		u := operation("UpgradeStore")
 		require.Positive(t, r.leaderCount(0))
-		modifyPod(r.Fakes, 0, markedForEviction(r.Fakes, time.Hour, ""))
+		modifyPod(r.FakeDependencies, 0, markedForEviction(r.FakeDependencies, time.Hour, ""))
 		assert.Equal(t, manager.Action("Restart"), r.runStep(u).Action)
 		assert.Equal(t, []string{"delete Pod demo-store-0"}, r.Writes())
 	})
@@ -260,7 +260,7 @@ func TestUpgradeRefreshesPD(t *testing.T) {
 	for name, change0 := range tests {
 		t.Run(name, func(t *testing.T) {
 			r := newFixture(t, c, withOutdatedStores(c, 0))
-			modifyPod(r.Fakes, 0, markedForEviction(r.Fakes, time.Hour, ""))
+			modifyPod(r.FakeDependencies, 0, markedForEviction(r.FakeDependencies, time.Hour, ""))
 			u := operation("UpgradeStore")
 			v := r.observeNow()
 			step := u.Decide(v)

@@ -1,7 +1,7 @@
 // Copyright 2026 The Cell Operator Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package cellcluster
+package controller
 
 import (
 	"fmt"
@@ -11,16 +11,14 @@ import (
 	"github.com/stretchr/testify/require"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	kubefake "k8s.io/client-go/kubernetes/fake"
 
-	cellsfake "github.com/deepfabric/elasticell-operator/pkg/client/clientset/versioned/fake"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
 )
 
 func TestDomainCounts(t *testing.T) {
-	s, err := newSources(kubefake.NewClientset(), cellsfake.NewSimpleClientset(), nil, true)
+	s, err := newInformers(Options{ClusterResources: true}, nil)
 	require.NoError(t, err)
-	nodes := s.shared.Core().V1().Nodes().Informer().GetStore()
+	nodes := s.Shared.Core().V1().Nodes().Informer().GetStore()
 	put := func(name, zone string) {
 		n := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{"host": name}}}
 		if zone != "" {
@@ -37,19 +35,19 @@ func TestDomainCounts(t *testing.T) {
 
 	put("c", "z2")
 	assert.Equal(t, 1, s.Domains("zone"), "domains are recounted only on request")
-	assert.True(t, s.domains.recount())
+	assert.True(t, s.RecountDomains())
 	assert.Equal(t, 2, s.Domains("zone"))
-	assert.False(t, s.domains.recount(), "nothing has changed since")
+	assert.False(t, s.RecountDomains(), "nothing has changed since")
 
 	for i := range 2 * observed.MaxDomains {
 		put(fmt.Sprintf("n%d", i), "z1")
 	}
-	assert.True(t, s.domains.recount())
+	assert.True(t, s.RecountDomains())
 	assert.Equal(t, observed.MaxDomains, s.Domains("host"))
 	put("one-more", "z1")
-	assert.False(t, s.domains.recount(), "enough is enough, and no cluster is looked at again")
+	assert.False(t, s.RecountDomains(), "enough is enough, and no cluster is looked at again")
 
-	s, err = newSources(kubefake.NewClientset(), cellsfake.NewSimpleClientset(), nil, false)
+	s, err = newInformers(Options{ClusterResources: false}, nil)
 	require.NoError(t, err)
 	assert.Zero(t, s.Domains("zone"), "nodes may not be read")
 }

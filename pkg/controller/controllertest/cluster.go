@@ -1,7 +1,7 @@
 // Copyright 2026 The Cell Operator Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package controltest
+package controllertest
 
 import (
 	"time"
@@ -21,7 +21,7 @@ const (
 	LauncherImage = "cell-operator:1"
 )
 
-// Now is the time at which Fakes observe a cluster.
+// Now is the time at which FakeDependencies observe a cluster.
 func Now() time.Time { return time.Date(2026, time.March, 4, 5, 6, 7, 0, time.UTC) }
 
 // Cluster returns a cluster of 3 PDs, 3 stores and 2 proxies with all defaults set, changed by modify.

@@ -1,7 +1,7 @@
 // Copyright 2026 The Cell Operator Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package controltest
+package controllertest
 
 import (
 	"context"
@@ -17,10 +17,10 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
-// SettledFakes returns fakes of a bootstrapped cluster in which nothing is left to do. All objects are as
+// Settled returns fakes of a bootstrapped cluster in which nothing is left to do. All objects are as
 // wanted, all pods are ready and know their location, and all claims are bound.
-func SettledFakes(c *v1alpha1.CellCluster) *Fakes {
-	f := NewFakes()
+func Settled(c *v1alpha1.CellCluster) *FakeDependencies {
+	f := NewFakeDependencies()
 	ctx := context.Background()
 	for _, component := range naming.Components() {
 		for _, s := range desired.Services(c, component) {
@@ -51,7 +51,7 @@ func SettledFakes(c *v1alpha1.CellCluster) *Fakes {
 }
 
 // ApplyWorkloads updates the StatefulSets and the Deployment to the spec of a cluster.
-func (f *Fakes) ApplyWorkloads(c *v1alpha1.CellCluster) {
+func (f *FakeDependencies) ApplyWorkloads(c *v1alpha1.CellCluster) {
 	ctx := context.Background()
 	pd, err := desired.PDStatefulSet(c, c.Spec.PD.Replicas, LauncherImage)
 	must(err)

@@ -1,13 +1,11 @@
 // Copyright 2026 The Cell Operator Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package cellcluster
+package controller
 
 import (
-	"maps"
 	"sync"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	corelisters "k8s.io/client-go/listers/core/v1"
 
@@ -23,15 +21,15 @@ type domainCounter struct {
 }
 
 // Domains implements observed.Source.
-func (s *sources) Domains(key string) int {
-	if s.shared == nil {
+func (s *Informers) Domains(key string) int {
+	if s.Shared == nil {
 		return 0
 	}
 	d := &s.domains
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if _, known := d.counts[key]; !known {
-		d.nodes = s.shared.Core().V1().Nodes().Lister()
+		d.nodes = s.Shared.Core().V1().Nodes().Lister()
 		if d.counts == nil {
 			d.counts = map[string]int{}
 		}
@@ -54,8 +52,9 @@ func (d *domainCounter) countValues(key string) int {
 	return len(values)
 }
 
-// recount counts all requested keys again and reports whether a count has changed.
-func (d *domainCounter) recount() bool {
+// RecountDomains counts the values of all requested keys again, and reports whether a count has changed.
+func (s *Informers) RecountDomains() bool {
+	d := &s.domains
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	changed := false
@@ -65,13 +64,4 @@ func (d *domainCounter) recount() bool {
 		}
 	}
 	return changed
-}
-
-func labelsChanged(old, new metav1.Object) bool { return !maps.Equal(old.GetLabels(), new.GetLabels()) }
-
-// enqueueOnDomainChange enqueues all clusters when the number of zones or nodes to spread over has changed.
-func (c *Controller) enqueueOnDomainChange(o metav1.Object) {
-	if c.sources.domains.recount() {
-		c.enqueueAll(o)
-	}
 }

@@ -1,7 +1,7 @@
 // Copyright 2026 The Cell Operator Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-package controltest
+package controllertest
 
 import (
 	"errors"
