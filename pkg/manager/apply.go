@@ -65,6 +65,27 @@ func ApplyStatefulSet(ctx context.Context, c *observed.Cluster, s *observed.Memb
 	return nil
 }
 
+// DesiredStatefulSet returns the StatefulSet that the spec asks for, with a number of PDs or stores.
+func DesiredStatefulSet(c *observed.Cluster, s *observed.MemberSet, replicas int32) (*appsv1.StatefulSet, error) {
+	if s.Component == naming.PD {
+		return desired.PDStatefulSet(c.Object, replicas, c.LauncherImage)
+	}
+	return desired.StoreStatefulSet(c.Object, replicas, c.LauncherImage)
+}
+
+// Resize changes the number of pods of the PDs or the stores, and records an event about it.
+func (t *Turn) Resize(ctx context.Context, s *observed.MemberSet, replicas int32, event string) error {
+	want, err := DesiredStatefulSet(t.Cluster, s, replicas)
+	if err != nil {
+		return err
+	}
+	if err := ApplyStatefulSet(ctx, t.Cluster, s, want, t.Controls); err != nil {
+		return err
+	}
+	t.RecordEvent("%s", event)
+	return nil
+}
+
 // RecordRolloutEvent records an event if the new template restarts pods.
 func RecordRolloutEvent(c *observed.Cluster, component naming.Component, want, live *corev1.PodTemplateSpec, controls *control.Controls) {
 	if needsRestart(want, live) {

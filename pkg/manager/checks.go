@@ -9,26 +9,26 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
 )
 
-// ClusterHealthy requires full health; see Unhealthy.
-func ClusterHealthy(c *observed.Cluster, _ *observed.Member) string { return c.Unhealthy() }
+// ClusterHealthy requires full health; see CheckHealth.
+func ClusterHealthy(c *observed.Cluster, _ *observed.Member) error { return c.CheckHealth() }
 
-// HealthyButForReplicas requires full health, except that cells may lack replicas; see UnhealthyForPDRestart.
-func HealthyButForReplicas(c *observed.Cluster, _ *observed.Member) string {
-	return c.UnhealthyForPDRestart()
+// HealthyButForReplicas requires full health, except that cells may lack replicas; see CheckHealthForPDRestart.
+func HealthyButForReplicas(c *observed.Cluster, _ *observed.Member) error {
+	return c.CheckHealthForPDRestart()
 }
 
 // VolumeStays requires that a member keeps its volume when its pod stops, or is meant to lose it.
-func VolumeStays(_ *observed.Cluster, m *observed.Member) string {
+func VolumeStays(_ *observed.Cluster, m *observed.Member) error {
 	if !m.ClaimDeletedByUser() {
-		return ""
+		return nil
 	}
-	return fmt.Sprintf("volume claim %s has been deleted, so its data would be lost with the pod; the member must be replaced first", m.Claim.Name)
+	return fmt.Errorf("volume claim %s has been deleted, so its data would be lost with the pod; the member must be replaced first", m.Claim.Name)
 }
 
 // CanReschedule requires that a member's pod could start again once stopped.
-func CanReschedule(c *observed.Cluster, m *observed.Member) string {
+func CanReschedule(c *observed.Cluster, m *observed.Member) error {
 	if m == nil || m.Pod == nil {
-		return "" // the step stops no pod
+		return nil // the step stops no pod
 	}
-	return c.CannotReschedule(m)
+	return c.CheckReschedulable(m)
 }

@@ -16,7 +16,7 @@ import (
 // is being deleted; want if there is none. Members can be added below it.
 func FirstBlockedOrdinal(s *observed.MemberSet, have, want int32) int32 {
 	for _, m := range s.Range(have, want) {
-		if m.IsRetired() || m.ClaimTerminating() {
+		if m.HasObsoleteClaim() {
 			return m.Ordinal
 		}
 	}

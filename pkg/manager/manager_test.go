@@ -52,7 +52,7 @@ type fakeOperation struct {
 }
 
 func (o *fakeOperation) operation() Operation {
-	return Operation{
+	return Operation{Procedure: Procedure{
 		Kind:      Kind{Reason: "T"},
 		Immediate: true,
 		Next:      func(*observed.Cluster, *Conditions) *Step { return o.step },
@@ -60,7 +60,7 @@ func (o *fakeOperation) operation() Operation {
 			o.acted++
 			return o.err
 		},
-	}
+	}}
 }
 
 // Only one operation acts at a time: the first that has a step, even if that step waits.

@@ -24,22 +24,27 @@ import (
 type Operation struct {
 	// Name identifies the operation in the table.
 	Name string
-	Kind
+	Procedure
 	Conditions
-	// Next picks the next step of a bootstrapped cluster from the observed state alone. It returns nil if there
-	// is nothing to do.
-	Next func(c *observed.Cluster, when *Conditions) *Step
-	// Run carries out a step. If there is nothing left to do, it returns no error.
-	Run func(ctx context.Context, t *Turn) error
-	// Immediate means that the steps only prevent harm. They wait neither for conditions nor for a fresh answer from PD.
-	Immediate bool
-	// Prepares means that the operation works towards its own conditions, for example by moving leaders. Next must then
-	// check Start and Always, and Run must call Turn.CannotCommit right before the point of no return. Without
-	// Prepares, no step acts unless all conditions hold.
-	Prepares bool
 	// Voluntary means that the operation begins only when spec.updatePolicy allows it. Until then, others have their turn.
 	// Steps after the point of no return belong in a separate operation that is not voluntary.
 	Voluntary bool
+}
+
+// Procedure is what an operation does. A member manager's Scaler, Upgrader and Failover offer procedures, and the table
+// of operations says when they may go on.
+type Procedure struct {
+	Kind
+	// Next picks the next step of a bootstrapped cluster from the observed state alone. It returns nil if there is
+	// nothing to do. It may read the conditions to pick a member or to word a message, but need not enforce them.
+	Next func(c *observed.Cluster, when *Conditions) *Step
+	// Prepare works towards the conditions of the point of no return, for example by moving leaders. It does only what
+	// can be undone, and reports whether the step may go on to Run. It may be nil.
+	Prepare func(ctx context.Context, t *Turn) (ready bool, err error)
+	// Run passes the point of no return. It is called only if all conditions hold.
+	Run func(ctx context.Context, t *Turn) error
+	// Immediate means that the steps only prevent harm, so they do not wait for a fresh answer from PD.
+	Immediate bool
 }
 
 // Kind is what users see of work on members.
@@ -70,24 +75,37 @@ type Conditions struct {
 	// Commit must hold right before the point of no return. Start and Always are checked again there, all of
 	// them on a fresh answer from PD.
 	Commit Checks
+	// Steps holds conditions like Commit, each for one action only.
+	Steps map[Action]Checks
 }
 
-func (x *Conditions) all() Checks { return slices.Concat(x.Start, x.Always, x.Commit) }
+// toPrepare returns the conditions of Procedure.Prepare.
+func (x *Conditions) toPrepare(s *Step) Checks {
+	if s.Begun {
+		return x.Always
+	}
+	return slices.Concat(x.Start, x.Always)
+}
 
-// Check is a condition. It returns why an operation must not go on with a member, or "".
-type Check func(c *observed.Cluster, m *observed.Member) string
+// toRun returns the conditions of Procedure.Run.
+func (x *Conditions) toRun(s *Step) Checks {
+	return slices.Concat(x.Start, x.Always, x.Commit, x.Steps[s.Action])
+}
+
+// Check is a condition. Its error says why an operation must not go on with a member.
+type Check func(c *observed.Cluster, m *observed.Member) error
 
 // Checks are conditions that must all hold.
 type Checks []Check
 
-// WhyNot returns the first reason why an operation must not go on with a member, or "".
-func (x Checks) WhyNot(c *observed.Cluster, m *observed.Member) string {
+// Check returns the error of the first condition that does not hold.
+func (x Checks) Check(c *observed.Cluster, m *observed.Member) error {
 	for _, check := range x {
-		if why := check(c, m); why != "" {
-			return why
+		if err := check(c, m); err != nil {
+			return err
 		}
 	}
-	return ""
+	return nil
 }
 
 // Step is the next step of an operation, or what that step waits for.
@@ -98,6 +116,8 @@ type Step struct {
 	Member *observed.Member
 	// Action is what to do now; empty if the step waits.
 	Action Action
+	// Begun means that the operation has begun with this member, so that it goes on preparing even if Start fails.
+	Begun bool
 	// Purpose says why the leaders move away from the member's store, if the step moves them.
 	Purpose string
 	// Message says what the step does or waits for, and how far the operation is.
@@ -106,18 +126,18 @@ type Step struct {
 	Obstacle string
 }
 
-// BlockedBy records why the step does not go on yet, unless why is "". A step that acts may still be held up before its
+// BlockedBy records why the step does not go on yet, unless why is nil. A step that acts may still be held up before its
 // point of no return.
-func (s *Step) BlockedBy(why string) *Step {
-	if why == "" {
+func (s *Step) BlockedBy(why error) *Step {
+	if why == nil {
 		return s
 	}
 	separator := ": "
 	if s.Action != "" {
 		separator = "; blocked by: "
 	}
-	s.Obstacle = why
-	s.Message += separator + why
+	s.Obstacle = why.Error()
+	s.Message += separator + s.Obstacle
 	return s
 }
 
@@ -156,10 +176,8 @@ type Turn struct {
 	when *Conditions
 }
 
-// CannotCommit returns why the step must not pass the point of no return now, or "".
-func (t *Turn) CannotCommit() string {
-	return t.when.all().WhyNot(t.Cluster, t.Member)
-}
+// CheckConditions returns why the step must not pass its point of no return now, or nil.
+func (t *Turn) CheckConditions() error { return t.when.toRun(t.Step).Check(t.Cluster, t.Member) }
 
 // RetryAfter has the cluster synced again after a delay, since it is too early to act.
 func (t *Turn) RetryAfter(delay time.Duration) { t.Requeue(t.Cluster, delay) }
@@ -171,7 +189,7 @@ func (t *Turn) RecordEvent(format string, args ...any) {
 
 // Decide returns the next step, or nil. A step whose conditions do not hold waits.
 func (o *Operation) Decide(c *observed.Cluster) *Step {
-	if !c.IsBootstrapped() || o.Voluntary && UpdatesHeld(c) != "" {
+	if !c.IsBootstrapped() || o.Voluntary && AreUpdatesHeld(c) {
 		return nil
 	}
 	step := o.Next(c, &o.Conditions)
@@ -179,10 +197,14 @@ func (o *Operation) Decide(c *observed.Cluster) *Step {
 		return nil
 	}
 	step.Type = o.Reason
-	if step.Action == "" || o.Immediate || o.Prepares {
+	if step.Action == "" {
 		return step
 	}
-	if why := o.all().WhyNot(c, step.Member); why != "" {
+	needed := o.toRun
+	if o.Prepare != nil {
+		needed = o.toPrepare
+	}
+	if why := needed(step).Check(c, step.Member); why != nil {
 		step.BlockedBy(why)
 		step.Action = ""
 	}
@@ -196,7 +218,7 @@ func (o *Operation) Unmet(c *observed.Cluster, s *Step) []string {
 	if m := s.Member; m != nil && (m.Store != nil || m.PD != nil) { // the others are about what PD knows of the member
 		checks = slices.Concat(checks, o.Always)
 		if s.Action != "" {
-			checks = append(checks, o.Commit...)
+			checks = slices.Concat(checks, o.Commit, o.Steps[s.Action])
 		}
 	}
 	var out []string
@@ -204,28 +226,38 @@ func (o *Operation) Unmet(c *observed.Cluster, s *Step) []string {
 		out = append(out, s.Obstacle)
 	}
 	for _, check := range checks {
-		if why := check(c, s.Member); why != "" && !slices.Contains(out, why) {
-			out = append(out, why)
+		if why := check(c, s.Member); why != nil && !slices.Contains(out, why.Error()) {
+			out = append(out, why.Error())
 		}
 	}
 	return out
 }
 
-// redecideDelay is the time until the next sync if PD's fresh answer calls for another step.
+// redecideDelay is the time until the next sync if PD's fresh answer calls for another step, or a condition of
+// the point of no return does not hold yet.
 const redecideDelay = 500 * time.Millisecond
 
-// Act carries out a step, unless a fresh answer from PD calls for another one.
+// Act carries out a step, unless a fresh answer from PD calls for another step. No operation passes its point of no
+// return unless all its conditions hold on that answer.
 func (o *Operation) Act(ctx context.Context, d *Deps, c *observed.Cluster, s *Step) error {
 	t := &Turn{Deps: d, Cluster: c, Step: s, when: &o.Conditions}
-	if o.Immediate {
-		return o.Run(ctx, t)
+	if !o.Immediate {
+		t.PD = d.NewClient(c)
+		defer t.PD.Close()
+		t.Cluster = c.Refresh(ctx, t.PD)
 	}
-	t.PD = d.NewClient(c)
-	defer t.PD.Close()
-	t.Cluster = c.Refresh(ctx, t.PD)
 	t.Step = o.Decide(t.Cluster)
 	if t.Step == nil || t.Action != s.Action || t.Target() != s.Target() {
-		d.Requeue(c, redecideDelay)
+		t.RetryAfter(redecideDelay)
+		return nil
+	}
+	if o.Prepare != nil {
+		if ready, err := o.Prepare(ctx, t); err != nil || !ready {
+			return err
+		}
+	}
+	if t.CheckConditions() != nil {
+		t.RetryAfter(redecideDelay)
 		return nil
 	}
 	return o.Run(ctx, t)

@@ -4,38 +4,77 @@
 package manager_test
 
 import (
+	"context"
+	"errors"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
 )
 
 // The conditions in the table guard an operation even if its own code ignores them.
-func TestDecideEnforcesConditions(t *testing.T) {
-	met := manager.Checks{func(*observed.Cluster, *observed.Member) string { return "" }}
-	unmet := manager.Checks{func(*observed.Cluster, *observed.Member) string { return "a store is down" }}
-	acts := manager.Step{Action: "Restart", Message: "restarting"}
-	waits := manager.Step{Message: "restarting; blocked by: a store is down", Obstacle: "a store is down"}
+func TestConditionsAreEnforced(t *testing.T) {
+	type when = manager.Conditions
+	met := manager.Checks{func(*observed.Cluster, *observed.Member) error { return nil }}
+	unmet := manager.Checks{func(*observed.Cluster, *observed.Member) error { return errors.New("a store is down") }}
 	tests := map[string]struct {
-		operation manager.Operation
-		want      manager.Step
+		when                       when
+		prepares, begun, immediate bool
+		// want lists what happens to the step.
+		want string
 	}{
-		"all conditions hold":         {manager.Operation{Conditions: manager.Conditions{Start: met, Always: met, Commit: met}}, acts},
-		"Start does not hold":         {manager.Operation{Conditions: manager.Conditions{Start: unmet}}, waits},
-		"Always does not hold":        {manager.Operation{Conditions: manager.Conditions{Always: unmet}}, waits},
-		"Commit does not hold":        {manager.Operation{Conditions: manager.Conditions{Commit: unmet}}, waits},
-		"the operation prepares":      {manager.Operation{Conditions: manager.Conditions{Commit: unmet}, Prepares: true}, acts},
-		"the operation prevents harm": {manager.Operation{Conditions: manager.Conditions{Always: unmet}, Immediate: true}, acts},
+		"all conditions hold":      {when: when{Start: met, Always: met, Commit: met}, want: "runs"},
+		"Start fails":              {when: when{Start: unmet}, want: "waits"},
+		"Always fails":             {when: when{Always: unmet}, want: "waits"},
+		"Commit fails":             {when: when{Commit: unmet}, want: "waits"},
+		"the step's own fails":     {when: when{Steps: map[manager.Action]manager.Checks{"Go": unmet}}, want: "waits"},
+		"that of another step":     {when: when{Steps: map[manager.Action]manager.Checks{"Else": unmet}}, want: "runs"},
+		"immediate, Always fails":  {when: when{Always: unmet}, immediate: true, want: "waits"},
+		"prepares, all hold":       {prepares: true, want: "prepares runs"},
+		"prepares, Start fails":    {when: when{Start: unmet}, prepares: true, want: "waits"},
+		"prepares, Commit fails":   {when: when{Commit: unmet}, prepares: true, want: "prepares"},
+		"has begun, Start fails":   {when: when{Start: unmet}, prepares: true, begun: true, want: "prepares"},
+		"has begun, Always fails":  {when: when{Always: unmet}, prepares: true, begun: true, want: "waits"},
+		"has begun, nothing to do": {when: when{Start: unmet}, begun: true, want: "waits"},
 	}
-	c := Cluster("demo", Bootstrapped)
-	cluster := Settled(c).Observe(c, PDState(c))
+	cc := Cluster("demo", Bootstrapped)
+	c, pd := Settled(cc).Observe(cc, PDState(cc)), NewPD(cc)
+	deps := &manager.Deps{
+		NewClient: func(*observed.Cluster) pdapi.Client { return PDFactory(pd)(pd.Endpoints()) },
+		Requeue:   func(*observed.Cluster, time.Duration) {},
+	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			test.operation.Next = func(*observed.Cluster, *manager.Conditions) *manager.Step { return new(acts) }
-			assert.Equal(t, &test.want, test.operation.Decide(cluster))
+			var got []string
+			o := manager.Operation{Conditions: test.when}
+			o.Immediate = test.immediate
+			o.Next = func(*observed.Cluster, *when) *manager.Step {
+				return &manager.Step{Action: "Go", Message: "restarting", Begun: test.begun}
+			}
+			o.Run = func(context.Context, *manager.Turn) error {
+				got = append(got, "runs")
+				return nil
+			}
+			if test.prepares {
+				o.Prepare = func(context.Context, *manager.Turn) (bool, error) {
+					got = append(got, "prepares")
+					return true, nil
+				}
+			}
+			var r manager.Result
+			require.NoError(t, manager.Advance(t.Context(), deps, c, []manager.Operation{o}, &r))
+			if r.Operation.Step == "" {
+				got = append(got, "waits")
+				assert.Equal(t, "restarting; blocked by: a store is down", r.Operation.Message)
+			}
+			assert.Equal(t, test.want, strings.Join(got, " "))
 		})
 	}
 }

@@ -47,7 +47,7 @@ func MayNeedNewSpec(c *observed.Cluster, p *corev1.Pod) bool {
 		return false
 	}
 	keepsCrashing := observed.RestartCount(p) >= crashLimit && observed.DiagnosePod(p).Kind != observed.NoProblem
-	return UpdatesHeld(c) == "" || !observed.HasLostReadiness(p) || keepsCrashing
+	return !AreUpdatesHeld(c) || !observed.HasLostReadiness(p) || keepsCrashing
 }
 
 // repairObstacle says why a pod that is not ready cannot restart with the current spec yet; empty if it can.
@@ -62,9 +62,9 @@ func repairObstacle(c *observed.Cluster, s *observed.MemberSet, m *observed.Memb
 		return "" // it serves no requests
 	}
 	if s.Component == naming.Store {
-		switch unknown := c.StoresUnknown(); {
-		case unknown != "":
-			return "may still serve requests, which only PD knows: " + unknown
+		switch unknown := c.CheckStoresKnown(); {
+		case unknown != nil:
+			return "may still serve requests, which only PD knows: " + unknown.Error()
 		case c.IsStoreServing(m):
 			return "still reports to PD, so it restarts once all other stores serve"
 		case m.Store == nil:
@@ -90,7 +90,7 @@ func unprovenPod(c *observed.Cluster, s *observed.MemberSet) string {
 			continue
 		}
 		// Without a quorum a PD can only run, whatever its spec. The next restart may bring the quorum back.
-		if s.Component == naming.PD && c.PDUnavailable() != "" && !observed.IsRecovering(m.Pod, c.Now) && !observed.StartedAt(m.Pod).IsZero() {
+		if s.Component == naming.PD && !c.IsPDAvailable() && !observed.IsRecovering(m.Pod, c.Now) && !observed.StartedAt(m.Pod).IsZero() {
 			continue
 		}
 		return m.Name
@@ -109,7 +109,7 @@ func currentSpecFails(c *observed.Cluster, s *observed.MemberSet) bool {
 			return false
 		}
 		// Without a quorum no PD is ready, whatever its spec.
-		hangs := observed.IsPodBroken(m.Pod, c.Now) && (s.Component != naming.PD || c.PDUnavailable() == "")
+		hangs := observed.IsPodBroken(m.Pod, c.Now) && (s.Component != naming.PD || c.IsPDAvailable())
 		fails = fails || hangs || observed.DiagnosePod(m.Pod).Kind != observed.NoProblem
 	}
 	return fails

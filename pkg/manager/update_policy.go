@@ -30,12 +30,9 @@ type UpdateGate struct {
 	Invalid bool
 }
 
-// UpdatesHeld returns why voluntary operations may not begin now, or "". Until a cluster has data, nothing is held back.
-func UpdatesHeld(c *observed.Cluster) string {
-	if !c.IsBootstrapped() {
-		return ""
-	}
-	return DecideUpdates(c.Object, c.Now).Held
+// AreUpdatesHeld reports whether voluntary operations may not begin now. Until a cluster has data, nothing is held back.
+func AreUpdatesHeld(c *observed.Cluster) bool {
+	return c.IsBootstrapped() && DecideUpdates(c.Object, c.Now).Held != ""
 }
 
 // DecideUpdates decides whether spec.updatePolicy lets voluntary operations begin at a time.
@@ -80,7 +77,7 @@ func isApproved(c *v1alpha1.CellCluster) bool {
 // EndsApproval reports whether the operator has nothing left to do, so that an approval of updates ends. The spec must have
 // been applied before the cluster was observed.
 func (r *Result) EndsApproval(c *observed.Cluster) bool {
-	return isApproved(c.Object) && UpdatesHeld(c) == "" && r.Operation == nil && !r.Repairs && c.StoresUnknown() == ""
+	return isApproved(c.Object) && !AreUpdatesHeld(c) && r.Operation == nil && !r.Repairs && c.AreStoresKnown()
 }
 
 // parsedWindows holds windows that were parsed before. A sync asks for each of them many times, and time zones are read from
@@ -165,7 +162,7 @@ func firstShown(wall time.Time, zone *time.Location) time.Time {
 // AddHeldUpdates adds what waits in a set of members while spec.updatePolicy holds updates back: the restart of pods with
 // an old spec, and the removal of excess members.
 func (r *Result) AddHeldUpdates(c *observed.Cluster, s *observed.MemberSet, excess []*observed.Member) {
-	if UpdatesHeld(c) == "" {
+	if !AreUpdatesHeld(c) {
 		return
 	}
 	outdated := OutdatedPods(s)

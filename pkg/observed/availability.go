@@ -149,11 +149,11 @@ func (c *Cluster) IsPinnedToNode(m *Member) bool {
 	})
 }
 
-// CannotReschedule returns why a pod could not start again once stopped, or "" if it could. The reason is a
+// CheckReschedulable returns why a pod could not start again once stopped, or nil if it could. The reason is a
 // cordoned node with the pod's local volume.
-func (c *Cluster) CannotReschedule(m *Member) string {
+func (c *Cluster) CheckReschedulable(m *Member) error {
 	if !c.IsOnCordonedNode(m.Pod) || !c.IsPinnedToNode(m) {
-		return ""
+		return nil
 	}
-	return fmt.Sprintf("node %s is cordoned, and the volume of pod %s is there, so the pod could not start again", m.Pod.Spec.NodeName, m.Name)
+	return fmt.Errorf("node %s is cordoned, and the volume of pod %s is there, so the pod could not start again", m.Pod.Spec.NodeName, m.Name)
 }

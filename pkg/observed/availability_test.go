@@ -90,7 +90,7 @@ func TestCannotReschedule(t *testing.T) {
 			f := NewFakeDependencies(node, Pod(c, naming.Store, 0, OnNode("node-1")), Claim(c, naming.Store, 0), &corev1.PersistentVolume{
 				ObjectMeta: metav1.ObjectMeta{Name: "pv-store-0"}, Spec: corev1.PersistentVolumeSpec{NodeAffinity: test.affinity}})
 			v := f.Observe(c, nil)
-			assert.Equal(t, test.want, v.CannotReschedule(v.Store.Member(0)) != "")
+			assert.Equal(t, test.want, v.CheckReschedulable(v.Store.Member(0)) != nil)
 		})
 	}
 }

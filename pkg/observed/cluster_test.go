@@ -157,12 +157,12 @@ func TestStoresUnknown(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			v := NewFakeDependencies().Observe(c, test.state)
-			assertContainsOrEmpty(t, test.silent, v.PDUnavailable())
-			assertContainsOrEmpty(t, test.unknown, v.StoresUnknown())
+			assertContainsOrEmpty(t, test.silent, errorText(v.CheckPD()))
+			assertContainsOrEmpty(t, test.unknown, errorText(v.CheckStoresKnown()))
 			later := *v
 			later.Now = later.Now.Add(3 * time.Second)
-			assert.Equal(t, v.PDUnavailable(), later.PDUnavailable(), "the text does not change by itself")
-			assert.Equal(t, v.StoresUnknown(), later.StoresUnknown(), "the text does not change by itself")
+			assert.Equal(t, v.CheckPD(), later.CheckPD(), "the text does not change by itself")
+			assert.Equal(t, v.CheckStoresKnown(), later.CheckStoresKnown(), "the text does not change by itself")
 		})
 	}
 }
@@ -273,9 +273,9 @@ func TestForeignPD(t *testing.T) {
 			c := Cluster("demo")
 			c.Status.ClusterID = test.remembered
 			v := NewFakeDependencies().Observe(c, test.state(c))
-			assert.Equal(t, test.foreign, v.ForeignPD() != "", v.ForeignPD())
+			assert.Equal(t, test.foreign, v.CheckClusterID() != nil, v.CheckClusterID())
 			if test.foreign {
-				assert.Contains(t, v.ForeignPD(), "PD's cluster ID is c1, but was ab")
+				assert.ErrorContains(t, v.CheckClusterID(), "PD's cluster ID is c1, but was ab")
 			}
 		})
 	}
@@ -301,12 +301,20 @@ func TestPDUnavailableMessages(t *testing.T) {
 	} {
 		state := PDState(c, Stores(3), Unreachable)
 		state.Err = fmt.Errorf("find leader at http://10.244.3.2:2379: %w", cause)
-		got := NewFakeDependencies().Observe(c, state).PDUnavailable()
+		got := errorText(NewFakeDependencies().Observe(c, state).CheckPD())
 		assert.Contains(t, got, want)
 		assert.NotContains(t, got, "10.244.3.2")
 	}
 	c.Status.PD.Members = map[string]v1alpha1.PDMember{"demo-pd-0": {}, "demo-pd-1": {}}
 	state := PDState(c, Unreachable)
 	state.Err = pdapi.ErrNoLeader
-	assert.Contains(t, NewFakeDependencies().Observe(c, state).PDUnavailable(), "needs 2 of the 2 members with their volumes")
+	assert.ErrorContains(t, NewFakeDependencies().Observe(c, state).CheckPD(), "needs 2 of the 2 members with their volumes")
+}
+
+// errorText returns the message of an error, or "" for nil.
+func errorText(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
 }

@@ -5,6 +5,7 @@ package observed
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -16,85 +17,85 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
 )
 
-// Unhealthy returns what keeps the cluster from full health, or "" at full health. Voluntary operations start
+// CheckHealth returns what keeps the cluster from full health, or nil at full health. Voluntary operations start
 // only at full health: all PDs are ready; all stores exist, are Up and have sent a heartbeat since their last
 // start; every cell has a leader and all its replicas, none of them pending or down; and PD confirmed all
 // this after the last change of a pod. The text contains nothing that changes by itself.
-func (c *Cluster) Unhealthy() string { return c.firstProblem(c.CellsUnhealthy) }
+func (c *Cluster) CheckHealth() error { return c.firstProblem(c.CheckCells) }
 
-// UnhealthyForPDRestart is Unhealthy, except that cells may lack replicas. The restart may be what completes
+// CheckHealthForPDRestart is CheckHealth, except that cells may lack replicas. The restart may be what completes
 // them: the new spec may ask for fewer replicas, or let PD fill the stores further.
-func (c *Cluster) UnhealthyForPDRestart() string {
-	return c.firstProblem(func() string { return c.unhealthyCell(0) })
+func (c *Cluster) CheckHealthForPDRestart() error {
+	return c.firstProblem(func() error { return c.checkCells(0) })
 }
 
-func (c *Cluster) firstProblem(checkCells func() string) string {
-	if why := c.StoresUnknown(); why != "" {
-		return why
+func (c *Cluster) firstProblem(cells func() error) error {
+	if err := c.CheckStoresKnown(); err != nil {
+		return err
 	}
 	if c.NoStoreReports() { // also the reason why a restarted store is not ready
-		return "no store reports to PD"
+		return errors.New("no store reports to PD")
 	}
-	return cmp.Or(c.podsUnhealthy(&c.PD), c.podsUnhealthy(&c.Store), c.membersUnhealthy(), c.registeredStoresUnhealthy(), checkCells())
+	return cmp.Or(c.checkPods(&c.PD), c.checkPods(&c.Store), c.checkMembers(), c.checkRegisteredStores(), cells())
 }
 
-// StoresUnhealthy is Unhealthy without the checks of PD's pods and members, since a PD may be unable to
+// CheckStores is CheckHealth without the checks of PD's pods and members, since a PD may be unable to
 // restart while its node is being drained.
-func (c *Cluster) StoresUnhealthy() string {
-	if why := c.StoresUnknown(); why != "" {
-		return why
+func (c *Cluster) CheckStores() error {
+	if err := c.CheckStoresKnown(); err != nil {
+		return err
 	}
-	return cmp.Or(c.podsUnhealthy(&c.Store), c.registeredStoresUnhealthy(), c.CellsUnhealthy())
+	return cmp.Or(c.checkPods(&c.Store), c.checkRegisteredStores(), c.CheckCells())
 }
 
-// OtherStoresUnhealthy returns why the cluster cannot do without the store in a pod, or "" if it can: all
+// CheckOtherStores returns why the cluster cannot do without the store in a pod, or nil if it can: all
 // other stores serve, and no cell lacks a replica on one of them.
-func (c *Cluster) OtherStoresUnhealthy(pod string) string {
-	if why := c.StoresUnknown(); why != "" {
-		return why
+func (c *Cluster) CheckOtherStores(pod string) error {
+	if err := c.CheckStoresKnown(); err != nil {
+		return err
 	}
 	for _, m := range c.Store.WithPods() {
 		if m.Name != pod && (!IsPodReady(m.Pod) || !c.IsStoreServing(m)) {
-			return fmt.Sprintf("pod %s is not ready, or its store does not report to PD", m.Name)
+			return fmt.Errorf("pod %s is not ready, or its store does not report to PD", m.Name)
 		}
 	}
 	without := c.Store.Named(pod).Store
 	for i := range c.PDState.Cells {
 		cell := &c.PDState.Cells[i]
 		if cell.Leader == nil {
-			return fmt.Sprintf("cell %d has not reported to PD", cell.ID)
+			return fmt.Errorf("cell %d has not reported to PD", cell.ID)
 		}
 		missing := slices.Clone(cell.PendingPeers)
 		for _, down := range cell.DownPeers {
 			missing = append(missing, down.Peer)
 		}
 		if slices.ContainsFunc(missing, func(p pdapi.Peer) bool { return without == nil || p.StoreID != without.ID }) {
-			return fmt.Sprintf("cell %d lacks a replica on another store", cell.ID)
+			return fmt.Errorf("cell %d lacks a replica on another store", cell.ID)
 		}
 	}
-	return ""
+	return nil
 }
 
-// podsUnhealthy checks the pods of a component.
-func (c *Cluster) podsUnhealthy(s *MemberSet) string {
+// checkPods checks the pods of a component.
+func (c *Cluster) checkPods(s *MemberSet) error {
 	if s.StatefulSet == nil {
-		return fmt.Sprintf("the %s StatefulSet does not exist", s.Component)
+		return fmt.Errorf("the %s StatefulSet does not exist", s.Component)
 	}
 	if !s.HasDesiredPodCount() {
-		return fmt.Sprintf("%d of %d %s pods exist", len(s.WithPods()), s.Replicas(), s.Component)
+		return fmt.Errorf("%d of %d %s pods exist", len(s.WithPods()), s.Replicas(), s.Component)
 	}
 	for _, m := range s.WithPods() {
 		// A store may fail its probe for long just because it lacks CPU, which the new spec may provide. PD
 		// knows better whether the store works.
 		starved := s.Component == naming.Store && m.HasOldSpec && IsPodBroken(m.Pod, c.Now) && c.IsStoreServing(m)
 		if !IsPodReady(m.Pod) && !starved {
-			return fmt.Sprintf("pod %s is not ready", m.Name)
+			return fmt.Errorf("pod %s is not ready", m.Name)
 		}
 		if !c.PDState.At.After(ReadinessChangedAt(m.Pod)) {
-			return fmt.Sprintf("PD has not been asked since the readiness of pod %s changed", m.Name)
+			return fmt.Errorf("PD has not been asked since the readiness of pod %s changed", m.Name)
 		}
 	}
-	return ""
+	return nil
 }
 
 // ReadinessChangedAt returns when a pod's readiness last changed, or zero if it never did.
@@ -105,42 +106,42 @@ func ReadinessChangedAt(p *corev1.Pod) time.Time {
 	return time.Time{}
 }
 
-// membersUnhealthy compares PD's members with the pods.
-func (c *Cluster) membersUnhealthy() string {
+// checkMembers compares PD's members with the pods.
+func (c *Cluster) checkMembers() error {
 	pods := c.PD.WithPods()
 	if len(c.PDState.Members) != len(pods) {
-		return fmt.Sprintf("PD has %d members and %d pods", len(c.PDState.Members), len(pods))
+		return fmt.Errorf("PD has %d members and %d pods", len(c.PDState.Members), len(pods))
 	}
 	for _, m := range pods {
 		if m.PD == nil {
-			return fmt.Sprintf("PD has no member in pod %s", m.Name)
+			return fmt.Errorf("PD has no member in pod %s", m.Name)
 		}
 	}
-	return ""
+	return nil
 }
 
-// registeredStoresUnhealthy checks the stores that PD lists.
-func (c *Cluster) registeredStoresUnhealthy() string {
+// checkRegisteredStores checks the stores that PD lists.
+func (c *Cluster) checkRegisteredStores() error {
 	pods := c.Store.WithPods()
 	if len(c.stores) != len(pods) {
-		return fmt.Sprintf("PD knows %d stores and there are %d pods", len(c.stores), len(pods))
+		return fmt.Errorf("PD knows %d stores and there are %d pods", len(c.stores), len(pods))
 	}
 	for _, m := range pods {
 		if m.Store == nil {
-			return fmt.Sprintf("PD knows no store in pod %s", m.Name)
+			return fmt.Errorf("PD knows no store in pod %s", m.Name)
 		}
 	}
 	for _, m := range c.stores {
 		switch {
 		case m.Store.State != pdapi.Up:
-			return fmt.Sprintf("store %d is %s", m.Store.ID, m.Store.State)
+			return fmt.Errorf("store %d is %s", m.Store.ID, m.Store.State)
 		case c.PDState.Freshness(m.Store) != pdstate.Fresh:
-			return fmt.Sprintf("store %d does not report to PD", m.Store.ID)
+			return fmt.Errorf("store %d does not report to PD", m.Store.ID)
 		case isHeartbeatBeforeStart(m):
-			return fmt.Sprintf("store %d has not reported to PD since its start", m.Store.ID)
+			return fmt.Errorf("store %d has not reported to PD since its start", m.Store.ID)
 		}
 	}
-	return ""
+	return nil
 }
 
 // isHeartbeatBeforeStart reports whether a store's last heartbeat is older than its container. If the clocks
@@ -153,37 +154,37 @@ func isHeartbeatBeforeStart(m *Member) bool {
 	return !started.IsZero() && !m.Store.LastHeartbeat.After(started)
 }
 
-// CellsUnhealthy describes an unhealthy cell, from the last reports of the cells' leaders, or returns "" if
-// there is none. The result is meaningless while StoresUnknown returns a reason.
-func (c *Cluster) CellsUnhealthy() string {
+// CheckCells describes an unhealthy cell, from the last reports of the cells' leaders, or returns "" if
+// there is none. The result is meaningless while CheckStoresKnown fails.
+func (c *Cluster) CheckCells() error {
 	// PD's own setting counts: a new spec.pd.config.maxReplicas takes effect only after PD restarts.
-	return c.unhealthyCell(c.PDState.System.MaxReplicas)
+	return c.checkCells(c.PDState.System.MaxReplicas)
 }
 
-func (c *Cluster) unhealthyCell(minReplicas int) string {
+func (c *Cluster) checkCells(minReplicas int) error {
 	if c.PDState.CellsAt.IsZero() {
-		return "PD has not been asked about the cells yet"
+		return errors.New("PD has not been asked about the cells yet")
 	}
 	for i := range c.PDState.Cells {
 		cell := &c.PDState.Cells[i]
 		switch {
 		case cell.Leader == nil:
-			return fmt.Sprintf("cell %d has not reported to PD", cell.ID)
+			return fmt.Errorf("cell %d has not reported to PD", cell.ID)
 		case len(cell.DownPeers) > 0:
-			return fmt.Sprintf("cell %d has a replica that is down", cell.ID)
+			return fmt.Errorf("cell %d has a replica that is down", cell.ID)
 		case len(cell.PendingPeers) > 0:
-			return fmt.Sprintf("cell %d has a replica that is being filled", cell.ID)
+			return fmt.Errorf("cell %d has a replica that is being filled", cell.ID)
 		case len(cell.Peers) < minReplicas:
-			return fmt.Sprintf("cell %d has %d of %d replicas", cell.ID, len(cell.Peers), minReplicas)
+			return fmt.Errorf("cell %d has %d of %d replicas", cell.ID, len(cell.Peers), minReplicas)
 		}
 	}
-	return ""
+	return nil
 }
 
 // IsStoreServing reports whether the store in a pod is Up and has sent PD a heartbeat since it started. If
 // the pod is not ready, the heartbeat must also be newer than that.
 func (c *Cluster) IsStoreServing(m *Member) bool {
-	if !c.IsBootstrapped() || c.StoresUnknown() != "" || m.Store == nil || m.Pod.DeletionTimestamp != nil || StartedAt(m.Pod).IsZero() {
+	if !c.IsBootstrapped() || !c.AreStoresKnown() || m.Store == nil || m.Pod.DeletionTimestamp != nil || StartedAt(m.Pod).IsZero() {
 		return false
 	}
 	since := StartedAt(m.Pod)

@@ -117,21 +117,21 @@ func TestUnhealthy(t *testing.T) {
 				modify = append(modify, test.state)
 			}
 			v := f.Observe(c, PDState(c, modify...))
-			assert.Equal(t, test.want, v.Unhealthy())
+			assert.Equal(t, test.want, errorText(v.CheckHealth()))
 			v.Now = v.Now.Add(5 * time.Second)
 			if test.want != "" {
-				assert.Equal(t, test.want, v.Unhealthy(), "nothing in it changes by itself")
+				assert.Equal(t, test.want, errorText(v.CheckHealth()), "nothing in it changes by itself")
 			}
 		})
 	}
-	assert.Equal(t, "PD has not answered yet", Settled(c).Observe(c, nil).Unhealthy())
+	assert.Equal(t, "PD has not answered yet", errorText(Settled(c).Observe(c, nil).CheckHealth()))
 
 	for name, state := range map[string]StateModifier{
 		"":                                changePDState(func(s *pdstate.Snapshot) { s.System.MaxReplicas = 5 }),
 		"store 2 is Down":                 SetStore(2, InState(pdapi.Down)),
 		"cell 100 has not reported to PD": changeFirstCell(func(c *pdapi.Cell) { c.Leader = nil }),
 	} {
-		assert.Equal(t, name, Settled(c).Observe(c, PDState(c, Stores(3), state)).UnhealthyForPDRestart(), "for PD, cells may lack replicas")
+		assert.Equal(t, name, errorText(Settled(c).Observe(c, PDState(c, Stores(3), state)).CheckHealthForPDRestart()), "for PD, cells may lack replicas")
 	}
 }
 

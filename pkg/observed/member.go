@@ -26,7 +26,7 @@ type Member struct {
 	// Claim is nil if absent.
 	Claim *corev1.PersistentVolumeClaim
 
-	// State is what PD last said of the member. Of a store, it allows no conclusion while StoresUnknown returns a
+	// State is what PD last said of the member. Of a store, it allows no conclusion while CheckStoresKnown returns a
 	// reason.
 	State MemberState
 	// PD is the PD in PD's membership, or nil.
@@ -190,3 +190,6 @@ func (c *Cluster) notReportingFor(s *pdapi.Store) time.Duration {
 	}
 	return c.PDState.At.Sub(since)
 }
+
+// HasObsoleteClaim reports whether the PVC at a member's ordinal must disappear before a new member can start there.
+func (m *Member) HasObsoleteClaim() bool { return m.IsRetired() || m.ClaimTerminating() }

@@ -37,24 +37,27 @@ func (c *Cluster) HeartbeatLimit() time.Duration {
 	return maxMissedHeartbeats*cmp.Or(interval, c.Object.Spec.Store.Config.StoreHeartbeatInterval.Duration) + heartbeatSlack
 }
 
-// PDUnavailable returns why PD's answers cannot be used, or "" if PD answers and has a leader. That is enough
-// to believe what PD says about itself. For what it says about stores, see StoresUnknown.
-func (c *Cluster) PDUnavailable() string {
+// CheckPD returns why PD's answers cannot be used, or nil if PD answers and has a leader. That is enough
+// to believe what PD says about itself. For what it says about stores, see CheckStoresKnown.
+func (c *Cluster) CheckPD() error {
 	switch {
 	case c.PDState == nil:
-		return "PD has not answered yet"
+		return errors.New("PD has not answered yet")
 	case c.PDState.Err != nil:
-		return c.explainPDError(c.PDState.Err)
+		return errors.New(c.explainPDError(c.PDState.Err))
 	case c.PDState.At.IsZero():
-		return "PD has not answered yet"
-	case c.ForeignPD() != "":
-		return c.ForeignPD()
+		return errors.New("PD has not answered yet")
+	case c.CheckClusterID() != nil:
+		return c.CheckClusterID()
 	case c.IsBootstrapped() && !c.PDState.System.AlreadyBootstrapped:
 		// Such a leader lists no stores either, as if all of them were lost.
-		return "PD's leader has not loaded the cluster yet"
+		return errors.New("PD's leader has not loaded the cluster yet")
 	}
-	return ""
+	return nil
 }
+
+// IsPDAvailable reports whether CheckPD succeeds.
+func (c *Cluster) IsPDAvailable() bool { return c.CheckPD() == nil }
 
 // explainPDError explains in one sentence why PD's answers cannot be used. The error itself is unsuitable: it
 // names the endpoints in the order of the attempts, which varies.
@@ -71,7 +74,10 @@ func (c *Cluster) explainPDError(err error) string {
 	case errors.Is(err, pdapi.ErrUnreachable):
 		return "no PD answers; check the PD pods"
 	case errors.Is(err, pdapi.ErrForeign):
-		return cmp.Or(c.ForeignPD(), "the addresses of the PDs belong to different clusters; the operator waits until the old pods are gone")
+		if err := c.CheckClusterID(); err != nil {
+			return err.Error()
+		}
+		return "the addresses of the PDs belong to different clusters; the operator waits until the old pods are gone"
 	case errors.Is(err, pdapi.ErrGarbage):
 		return "the program at PD's address is not PD; check spec.pd.image"
 	case errors.Is(err, pdapi.ErrNotBootstrapped):
@@ -82,24 +88,27 @@ func (c *Cluster) explainPDError(err error) string {
 	return fmt.Sprintf("PD does not answer: %v", err)
 }
 
-// StoresUnknown returns why PD's last answer allows no conclusion about the stores, or "" if it does. Besides
-// the reasons of PDUnavailable, the answer may be too old, or the leader too new for all stores to have
+// CheckStoresKnown returns why PD's last answer allows no conclusion about the stores, or nil if it does. Besides
+// the reasons of CheckPD, the answer may be too old, or the leader too new for all stores to have
 // reported to it. The text contains no durations, since it appears in the status.
-func (c *Cluster) StoresUnknown() string {
-	if silent := c.PDUnavailable(); silent != "" {
-		return silent
+func (c *Cluster) CheckStoresKnown() error {
+	if err := c.CheckPD(); err != nil {
+		return err
 	}
 	if c.PDState.IsConclusive(c.Now) {
-		return ""
+		return nil
 	}
 	if !c.PDState.IsTooOld(c.Now) {
-		return fmt.Sprintf("PD %s has just become the leader, and not all stores have reported to it yet", cmp.Or(c.PDLeaderPod(), c.PDState.LeaderEndpoint))
+		return fmt.Errorf("PD %s has just become the leader, and not all stores have reported to it yet", cmp.Or(c.PDLeaderPod(), c.PDState.LeaderEndpoint))
 	}
-	return "PD's last answer is too old"
+	return errors.New("PD's last answer is too old")
 }
 
+// AreStoresKnown reports whether CheckStoresKnown succeeds.
+func (c *Cluster) AreStoresKnown() bool { return c.CheckStoresKnown() == nil }
+
 // Stores returns the stores that PD listed when it last answered, in the order of their IDs and without
-// tombstones. The list may be outdated while StoresUnknown returns a reason.
+// tombstones. The list may be outdated unless AreStoresKnown.
 func (c *Cluster) Stores() []*Member { return c.stores }
 
 // UpStores returns the stores that report to PD and may receive replicas.
@@ -110,7 +119,7 @@ func (c *Cluster) UpStores() []*Member {
 }
 
 // NoStoreReports reports whether there are several stores and PD hears from none of them. The cause then lies
-// between the stores and PD, and the stores may still serve. The result is meaningless while StoresUnknown
+// between the stores and PD, and the stores may still serve. The result is meaningless while CheckStoresKnown
 // returns a reason.
 func (c *Cluster) NoStoreReports() bool {
 	return len(c.stores) > 1 && !slices.ContainsFunc(c.stores, func(m *Member) bool { return c.PDState.Freshness(m.Store) == pdstate.Fresh })
@@ -132,7 +141,7 @@ func (c *Cluster) IsBootstrapped() bool { return c.Object.Status.Bootstrapped }
 
 // PDLeaderPod returns the name of the pod with PD's leader, or "" if it is unknown.
 func (c *Cluster) PDLeaderPod() string {
-	if c.PDUnavailable() != "" {
+	if !c.IsPDAvailable() {
 		return ""
 	}
 	for _, p := range c.PD.Pods() {
@@ -189,14 +198,14 @@ func (c *Cluster) ClusterID() string {
 	return ""
 }
 
-// ForeignPD returns a message if PD's cluster ID differs from the one in the status, or "" if all is well. A
+// CheckClusterID returns an error if PD's cluster ID differs from the one in the status. A
 // difference means that PD lost its data and formed a new cluster.
-func (c *Cluster) ForeignPD() string {
+func (c *Cluster) CheckClusterID() error {
 	was, is := c.Object.Status.ClusterID, c.ClusterID()
 	if was == "" || is == "" || was == is {
-		return ""
+		return nil
 	}
-	return fmt.Sprintf("PD's cluster ID is %s, but was %s: PD has lost its data and formed a new cluster; the operator stops all work until PD's volumes are restored", is, was)
+	return fmt.Errorf("PD's cluster ID is %s, but was %s: PD has lost its data and formed a new cluster; the operator stops all work until PD's volumes are restored", is, was)
 }
 
 // PodOfPDMember returns the name of a PD member's pod, or "" if the member is not one of this cluster. It

@@ -46,7 +46,7 @@ func Restore(objects []runtime.Object, v *observed.Cluster, now func() time.Time
 	w.restoreNodes()
 	w.adoptProxies()
 	w.findForeignOwners()
-	if v.PDUnavailable() == "" {
+	if v.IsPDAvailable() {
 		w.restorePrograms(v)
 	}
 	return w, nil

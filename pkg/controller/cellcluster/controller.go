@@ -33,14 +33,10 @@ import (
 // Controller brings CellClusters to the state that their specs describe.
 type Controller struct {
 	*controller.Dependencies
-	poller   *pdstate.Poller
-	prober   *prober.Prober // nil if Options.ReadKeys is nil
-	queue    controller.Queue
-	managers []manager.Manager
-	// volumes is one of the managers. Its ApplyRetention runs in every state of a cluster.
-	volumes *volume.Manager
-	// operations holds everything that disrupts members, in order of precedence.
-	operations    []manager.Operation
+	poller        *pdstate.Poller
+	prober        *prober.Prober // nil if Options.ReadKeys is nil
+	queue         controller.Queue
+	managers      *managers
 	operationDeps *manager.Deps
 	status        *statusWriter
 	eventReporter *eventReporter
@@ -68,7 +64,7 @@ func newController(deps *controller.Dependencies, queue controller.Queue) *Contr
 		status:        newStatusWriter(deps.Controls.CellClusterControl, deps.Clock.Now),
 		eventReporter: newEventReporter(deps.Events, deps.Clock.Now),
 		uncreatedPods: newUncreatedPodFinder(deps.Kube.CoreV1()),
-		operations:    Operations(),
+		managers:      newManagers(deps.Controls, deps.LabelDelay),
 	}
 	poll := deps.Poll
 	poll.Factory, poll.Notify, poll.Clock = deps.PD, c.enqueueKey, deps.Clock
@@ -80,23 +76,38 @@ func newController(deps *controller.Dependencies, queue controller.Queue) *Contr
 		queue.AddAfter(types.NamespacedName{Namespace: v.Object.Namespace, Name: v.Object.Name}, after)
 	}
 	c.operationDeps = &manager.Deps{Controls: deps.Controls, NewClient: c.newPDClient, Requeue: requeue}
-	c.managers, c.volumes = newManagers(deps.Controls, deps.LabelDelay)
 	return c
 }
 
-// newManagers returns all managers in the order in which they act, and the one of them that manages volumes. The first
-// one suspends clusters, and acts alone while suspension.IsDue.
-func newManagers(controls *control.Controls, labelDelay time.Duration) ([]manager.Manager, *volume.Manager) {
-	volumes := volume.NewManager(controls)
-	return []manager.Manager{
-		suspension.NewManager(controls),
+// managers holds everything that changes a cluster.
+type managers struct {
+	// all holds the managers in the order in which they act.
+	all []manager.Manager
+	// suspension acts alone while suspension.IsDue.
+	suspension manager.Manager
+	// volumes applies the retention of volumes in every state of a cluster.
+	volumes *volume.Manager
+	// operations holds everything that disrupts members, in order of precedence.
+	operations []manager.Operation
+}
+
+func newManagers(controls *control.Controls, labelDelay time.Duration) *managers {
+	pds, stores := pd.NewMemberManager(controls), store.NewMemberManager(controls)
+	m := &managers{
+		suspension: suspension.NewManager(controls),
+		volumes:    volume.NewManager(controls),
+		operations: Operations(pds, stores),
+	}
+	m.all = []manager.Manager{
+		m.suspension,
 		network.NewManager(controls),
-		pd.NewManager(controls),
-		store.NewManager(controls),
-		proxy.NewManager(controls),
-		volumes,
+		pds,
+		stores,
+		proxy.NewMemberManager(controls),
+		m.volumes,
 		meta.NewManager(controls, controls.Live, labelDelay),
-	}, volumes
+	}
+	return m
 }
 
 // Run syncs clusters until ctx ends, and returns after the last sync has finished.

@@ -40,21 +40,21 @@ type PendingOperation struct {
 func Explain(ctx context.Context, v *observed.Cluster) (Explanation, error) {
 	var e Explanation
 	var errs []error
-	managers, _ := newManagers(control.DryRun(), controller.DefaultLabelDelay)
+	managers := newManagers(control.DryRun(), controller.DefaultLabelDelay)
 	staleOwner := v.ObjectWithStaleOwner()
 	switch {
 	case v.Object.DeletionTimestamp != nil:
 	case staleOwner != "":
 		reportStaleOwner(&e.Result, staleOwner)
 	case suspension.IsDue(v):
-		errs = syncManagers(ctx, v, managers[:1], &e.Result)
-	case standsStill(v, managers, &e.Result):
+		errs = syncManagers(ctx, v, &e.Result, managers.suspension)
+	case standsStill(v, managers.all, &e.Result):
 	default:
-		errs = syncManagers(ctx, v, managers, &e.Result)
+		errs = syncManagers(ctx, v, &e.Result, managers.all...)
 		if e.Repairs {
 			break
 		}
-		for operation, step := range manager.Pending(v, Operations()) {
+		for operation, step := range manager.Pending(v, managers.operations) {
 			if len(e.Operations) == 0 {
 				e.AddOperation(operation, step)
 			}

@@ -27,7 +27,7 @@ func failureMembers(c *observed.Cluster, old map[string]v1alpha1.FailureMember) 
 // failureStores returns the stores that are lost or being replaced, by ID. They inform users and the
 // scheduler's extender, which does not count them as members. The operator itself does not use them.
 func failureStores(c *observed.Cluster, old map[string]v1alpha1.FailureMember) map[string]v1alpha1.FailureMember {
-	if c.StoresUnknown() != "" {
+	if !c.AreStoresKnown() {
 		return old
 	}
 	out := map[string]v1alpha1.FailureMember{}

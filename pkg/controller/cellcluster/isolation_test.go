@@ -167,7 +167,7 @@ func TestPanicIsIsolated(t *testing.T) {
 		c, err := newTestController(controller.Options{Kube: api.Kube, Cells: api.Cells, Events: events, PD: ct.FarmPDFactory(pdsim.NewFarm()), LauncherImage: ct.LauncherImage, Workers: 1})
 		require.NoError(t, err)
 		fault := &panickingManager{}
-		c.managers = append([]manager.Manager{fault}, c.managers...)
+		c.managers.all = append([]manager.Manager{fault}, c.managers.all...)
 		runController(t, c)
 		clusters := api.OtherCells.DeepfabricV1alpha1().CellClusters(ct.Namespace)
 		for _, name := range []string{"odd", "demo"} {

@@ -37,7 +37,7 @@ func ComputeStatus(c *observed.Cluster, r manager.Result, old v1alpha1.CellClust
 		}
 		s.ObservedGeneration = c.Object.Generation
 	}
-	if c.PDUnavailable() == "" {
+	if c.IsPDAvailable() {
 		s.Bootstrapped = s.Bootstrapped || c.PDState.System.AlreadyBootstrapped
 	}
 	// Before the bootstrap there is no data that a cluster ID could identify.
@@ -114,7 +114,7 @@ func pdStatus(c *observed.Cluster, old v1alpha1.PDStatus) v1alpha1.PDStatus {
 			s.Members[name] = m
 		}
 	}
-	if c.PDUnavailable() != "" {
+	if !c.IsPDAvailable() {
 		return s
 	}
 	if s.Leader, s.LeaderSince = c.PDLeaderPod(), old.LeaderSince; s.Leader != old.Leader {
@@ -143,7 +143,7 @@ func storeStatus(c *observed.Cluster, old v1alpha1.StoreStatus) v1alpha1.StoreSt
 		TombstoneStores: old.TombstoneStores,
 		FailureStores:   failureStores(c, old.FailureStores),
 	}
-	if c.PDUnavailable() != "" {
+	if !c.IsPDAvailable() {
 		return s
 	}
 	s.Stores, s.TombstoneStores = map[string]v1alpha1.Store{}, map[string]v1alpha1.Store{}
@@ -394,7 +394,7 @@ func availableCondition(c *observed.Cluster, s *v1alpha1.CellClusterStatus) (met
 		}
 		return metav1.ConditionTrue, manager.Cause{Reason: v1alpha1.ReasonAsExpected}
 	}
-	if why := c.StoresUnknown(); why != "" {
+	if why := c.CheckStoresKnown(); why != nil {
 		return metav1.ConditionUnknown, manager.Cause{Reason: v1alpha1.ReasonPDUnknown, Message: "the state of the stores is unknown: PD has no leader, or its leader has not heard from all stores yet"}
 	}
 	if n, known := countCellsWithoutMajority(c); known {

@@ -343,11 +343,11 @@ func decideAll(t *testing.T, v *observed.Cluster) manager.Result {
 	t.Helper()
 	c := newIdleController(t)
 	var r manager.Result
-	for _, m := range c.managers {
+	for _, m := range c.managers.all {
 		x, _ := m.Sync(t.Context(), v)
 		r.Merge(x)
 	}
-	for _, o := range c.operations {
+	for _, o := range c.managers.operations {
 		if step := o.Decide(v); step != nil {
 			r.Operation = step.ToStatus()
 			r.AddWait(step.Type, "%s", step.Message)

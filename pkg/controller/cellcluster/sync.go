@@ -62,7 +62,7 @@ func (c *Controller) sync(ctx context.Context, k types.NamespacedName) (manager.
 	var result manager.Result
 	var errs []error
 	if staleOwner == "" { // otherwise the volumes are deleted with the earlier cluster
-		errs = append(errs, c.volumes.ApplyRetention(ctx, v))
+		errs = append(errs, c.managers.volumes.ApplyRetention(ctx, v))
 		result.RetentionFailed = errs[0] != nil
 	}
 	switch {
@@ -88,15 +88,15 @@ func (c *Controller) sync(ctx context.Context, k types.NamespacedName) (manager.
 			c.stopPolling(k)
 			v.SetPDState(nil)
 		}
-		errs = append(errs, syncManagers(ctx, v, c.managers[:1], &result)...)
+		errs = append(errs, syncManagers(ctx, v, &result, c.managers.suspension)...)
 		result.SpecApplied = errors.Join(errs...) == nil
 		c.reportContestedObjects(k, v, &result)
-	case standsStill(v, c.managers, &result):
+	case standsStill(v, c.managers.all, &result):
 		if v.Object.Spec.Paused {
 			c.recordAbandoned(k)
 		}
 	default:
-		errs = append(errs, syncManagers(ctx, v, c.managers, &result)...)
+		errs = append(errs, syncManagers(ctx, v, &result, c.managers.all...)...)
 		result.SpecApplied = errors.Join(errs...) == nil
 		err := c.advanceOperation(ctx, v, &result)
 		c.recordOperation(k, v, &result, err)
@@ -132,7 +132,7 @@ func reportStaleOwner(r *manager.Result, object string) {
 }
 
 // syncManagers lets each manager decide and act, and reports what they hold back. If one fails, the others still run.
-func syncManagers(ctx context.Context, v *observed.Cluster, managers []manager.Manager, result *manager.Result) []error {
+func syncManagers(ctx context.Context, v *observed.Cluster, result *manager.Result, managers ...manager.Manager) []error {
 	var errs []error
 	for _, m := range managers {
 		r, err := m.Sync(ctx, v)
@@ -151,8 +151,8 @@ func standsStill(v *observed.Cluster, managers []manager.Manager, r *manager.Res
 		for _, m := range managers {
 			r.Merge(m.Problems(v))
 		}
-	case v.ForeignPD() != "":
-		r.AddProblem(v1alpha1.ReasonPDClusterChanged, "%s", v.ForeignPD())
+	case v.CheckClusterID() != nil:
+		r.AddProblem(v1alpha1.ReasonPDClusterChanged, "%s", v.CheckClusterID())
 	case v.PD.StatefulSet == nil && !v.IsBootstrapped() && (v.PD.MissingClass != "" || v.Store.MissingClass != ""):
 		// Do not start a cluster that cannot get all its volumes.
 		manager.ReportMissingStorageClass(r, v, &v.PD)
@@ -169,7 +169,7 @@ func (c *Controller) advanceOperation(ctx context.Context, v *observed.Cluster, 
 	if r.Repairs {
 		return nil
 	}
-	return manager.Advance(ctx, c.operationDeps, v, c.operations, r)
+	return manager.Advance(ctx, c.operationDeps, v, c.managers.operations, r)
 }
 
 // reportContestedObjects reports who keeps changing the cluster's objects after the operator has corrected
@@ -246,13 +246,13 @@ func (c *Controller) stopProbing(k types.NamespacedName) {
 
 // hasNewlyElectedPDLeader reports whether PD answers, but its leader is too new to know the stores.
 func hasNewlyElectedPDLeader(v *observed.Cluster) bool {
-	return v.PDUnavailable() == "" && v.StoresUnknown() != ""
+	return v.IsPDAvailable() && !v.AreStoresKnown()
 }
 
 // hasNonReportingStore reports whether a store does not report to PD, in which case the state of the cells is
 // needed.
 func hasNonReportingStore(v *observed.Cluster) bool {
-	return v.StoresUnknown() == "" && slices.ContainsFunc(v.Stores(), func(m *observed.Member) bool { return m.NotReportingFor > 0 })
+	return v.AreStoresKnown() && slices.ContainsFunc(v.Stores(), func(m *observed.Member) bool { return m.NotReportingFor > 0 })
 }
 
 // needsPodsFirst reports whether a new cluster waits for pods before PD can have any news. Polling PD would
@@ -262,7 +262,7 @@ func needsPodsFirst(v *observed.Cluster) bool {
 		return false
 	}
 	switch {
-	case v.PDUnavailable() != "":
+	case !v.IsPDAvailable():
 		return 2*v.PD.ReadyReplicas() <= v.PD.Replicas()
 	case !v.PDState.System.AlreadyBootstrapped:
 		return v.Store.ReadyReplicas() == 0

@@ -37,7 +37,7 @@ func (l *MissingLabels) IsEmpty() bool { return len(l.Pods)+len(l.Claims)+len(l.
 // does not know stay as they are.
 func DecideLabels(c *observed.Cluster) MissingLabels {
 	var out MissingLabels
-	if c.Object.Status.ClusterID == "" || c.PDUnavailable() != "" {
+	if c.Object.Status.ClusterID == "" || !c.IsPDAvailable() {
 		return out
 	}
 	for _, set := range []*observed.MemberSet{&c.PD, &c.Store} {

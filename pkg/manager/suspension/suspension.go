@@ -126,7 +126,7 @@ func mayBeCopying(c *observed.Cluster) bool {
 		return true // PD is being asked
 	case s.Err != nil:
 		return c.Now.Sub(s.FailedSince) < pdPatience
-	case !s.System.AlreadyBootstrapped || c.ForeignPD() != "":
+	case !s.System.AlreadyBootstrapped || c.CheckClusterID() != nil:
 		return false // it does not know the cells
 	}
 	return s.At.Sub(s.LastCopy) < quietHeartbeats*c.Object.Spec.Store.Config.CellHeartbeatInterval.Duration

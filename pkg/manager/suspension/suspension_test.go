@@ -234,7 +234,7 @@ func TestMembersAreRemembered(t *testing.T) {
 	c.Spec.Suspend, c.Spec.PD.Replicas, c.Spec.Store.Replicas, c.Spec.PD.Image = false, 3, 3, "pd:2"
 	v := f.Observe(c, nil)
 	v.LauncherImage = "launcher:2"
-	for _, m := range []manager.Manager{pd.NewManager(f.Controls), store.NewManager(f.Controls), proxy.NewManager(f.Controls)} {
+	for _, m := range []manager.Manager{pd.NewMemberManager(f.Controls), store.NewMemberManager(f.Controls), proxy.NewMemberManager(f.Controls)} {
 		_, err := m.Sync(t.Context(), v)
 		require.NoError(t, err)
 	}
@@ -246,7 +246,7 @@ func TestMembersAreRemembered(t *testing.T) {
 	}
 	assert.Equal(t, "pd:2", f.StatefulSets.Get(Namespace, "demo-pd").Spec.Template.Spec.Containers[0].Image)
 	assert.Zero(t, *f.Deployments.Get(Namespace, "demo-proxy").Spec.Replicas, "proxies wait for PD and the stores")
-	replicas, handOver := proxy.DecideReplicas(f.Observe(c, nil))
+	replicas, handOver := proxy.Scaler{}.Replicas(f.Observe(c, nil))
 	assert.Nil(t, replicas)
 	assert.EqualValues(t, 7, *handOver)
 }

@@ -137,7 +137,7 @@ func isRemovedFromPD(c *observed.Cluster, component naming.Component, m *observe
 	}
 	switch {
 	case component == naming.Store && id == 0: // no store ever started on it
-		return c.StoresUnknown() == "" && m.Store == nil
+		return c.AreStoresKnown() && m.Store == nil
 	case component == naming.Store:
 		s := c.PDState.Store(id)
 		return s != nil && s.State == pdapi.Tombstone

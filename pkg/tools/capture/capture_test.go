@@ -26,6 +26,7 @@ import (
 	cellsfake "github.com/deepfabric/elasticell-operator/pkg/client/clientset/versioned/fake"
 	"github.com/deepfabric/elasticell-operator/pkg/controller/cellcluster"
 	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
+	"github.com/deepfabric/elasticell-operator/pkg/manager/member/pd"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/member/store"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
@@ -78,12 +79,15 @@ func nextOperation(t *testing.T, c *capture.Capture) string {
 	t.Helper()
 	v, err := c.Observe()
 	require.NoError(t, err)
-	for _, o := range cellcluster.Operations() {
+	for _, o := range cellcluster.Operations(pd.NewMemberManager(nil), store.NewMemberManager(nil)) {
 		if o.Decide(v) != nil {
 			return o.Name
 		}
 	}
-	return v.Unhealthy()
+	if err := v.CheckHealth(); err != nil {
+		return err.Error()
+	}
+	return ""
 }
 
 // What is observed from a capture leads to the same decisions as what the operator observes.
@@ -180,7 +184,7 @@ func TestLeaderIsNotNew(t *testing.T) {
 	f.pd.Tick()
 	v, err := f.read(t).Observe()
 	require.NoError(t, err)
-	assert.Contains(t, v.StoresUnknown(), "has just become the leader")
+	assert.ErrorContains(t, v.CheckStoresKnown(), "has just become the leader")
 
 	written := metav1.NewTime(Now().Add(-10 * time.Minute))
 	f.cluster.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: naming.FieldManager, Subresource: "status", Time: &written}}
@@ -193,7 +197,7 @@ func TestLeaderIsNotNew(t *testing.T) {
 	}
 	v, err = f.read(t).Observe()
 	require.NoError(t, err)
-	assert.Empty(t, v.StoresUnknown())
+	assert.NoError(t, v.CheckStoresKnown())
 	assert.Equal(t, 10*time.Minute, v.Store.Member(2).NotReportingFor)
 
 	// While the operator replaces the store, it keeps writing the status.

@@ -253,7 +253,7 @@ func explainPDError(v *observed.Cluster) string {
 	if refused := (*apierrors.StatusError)(nil); errors.As(cause, &refused) {
 		return ExplainError(refused, "create", "pods/portforward", v.Object.Namespace).Error()
 	}
-	return cmp.Or(v.PDUnavailable(), v.PDState.Err.Error())
+	return cmp.Or(v.CheckPD(), v.PDState.Err).Error()
 }
 
 // leaderFirst lets clients begin with the PD that led when the status was written. That saves a connection to each other

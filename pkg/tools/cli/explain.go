@@ -143,8 +143,8 @@ func facts(v *observed.Cluster) []string {
 		return nil // nobody misses its members
 	}
 	var out []string
-	if why := v.StoresUnknown(); why != "" && v.IsBootstrapped() {
-		out = append(out, why)
+	if why := v.CheckStoresKnown(); why != nil && v.IsBootstrapped() {
+		out = append(out, why.Error())
 	}
 	for _, name := range nodeNames(v) {
 		switch node := v.Nodes[name]; {

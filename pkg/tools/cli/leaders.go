@@ -40,15 +40,15 @@ func MoveLeaders(c *capture.Capture, factory pdapi.Factory, pod string, keep tim
 	if err != nil {
 		return nil, err
 	}
-	switch why := v.StoresUnknown(); {
+	switch why := v.CheckStoresKnown(); {
 	case component != naming.Store:
 		return nil, fmt.Errorf("%s is a PD, and only stores lead cells", pod)
-	case why != "":
+	case why != nil:
 		return nil, fmt.Errorf("no leader can be moved: %s", why)
 	case m.Store == nil:
 		return nil, fmt.Errorf("PD knows no store in pod %s", pod)
 	}
-	transfers, stuck := store.ChooseTransfers(v.PDState, v.PDState.Cells, m.Store.ID)
+	transfers, stuck := store.ChooseTransfers(v.PDState, m.Store.ID)
 	if len(transfers) == 0 && keep == 0 {
 		return nil, fmt.Errorf("nothing to do: %s leads no cell that another store could lead", pod)
 	}
@@ -77,10 +77,10 @@ func (x *LeaderMove) Run(ctx context.Context, w io.Writer, keep time.Duration) e
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if why := v.PDUnavailable(); why != "" {
+		if why := v.CheckPD(); why != nil {
 			return fmt.Errorf("move leaders: %s", why)
 		}
-		transfers, _ := store.ChooseTransfers(v.PDState, v.PDState.Cells, x.store)
+		transfers, _ := store.ChooseTransfers(v.PDState, x.store)
 		if len(transfers) != last {
 			last = len(transfers)
 			fmt.Fprintf(w, "%d leaders to move\n", last)

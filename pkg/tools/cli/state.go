@@ -51,7 +51,7 @@ func podTrouble(v *observed.Cluster, p *corev1.Pod) string {
 
 func pdState(v *observed.Cluster, m *observed.Member) string {
 	switch {
-	case v.PDUnavailable() != "":
+	case !v.IsPDAvailable():
 		return ""
 	case v.PDLeaderPod() == m.Name:
 		return leads
@@ -64,7 +64,7 @@ func pdState(v *observed.Cluster, m *observed.Member) string {
 }
 
 func storeState(v *observed.Cluster, m *observed.Member) string {
-	if v.StoresUnknown() != "" {
+	if !v.AreStoresKnown() {
 		return ""
 	}
 	switch m.State {
@@ -80,7 +80,7 @@ func storeState(v *observed.Cluster, m *observed.Member) string {
 
 // storeNumbers returns what PD says of a store, or nil if PD does not know the store or gives no answer.
 func storeNumbers(v *observed.Cluster, m *observed.Member) *Store {
-	if m.Store == nil || v.PDUnavailable() != "" {
+	if m.Store == nil || !v.IsPDAvailable() {
 		return nil
 	}
 	s := &Store{ID: m.Store.ID, Cells: m.Store.CellCount, Leaders: m.Store.LeaderCount, Capacity: m.Store.Capacity}

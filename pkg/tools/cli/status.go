@@ -145,7 +145,7 @@ var onlyOperatorKnows = []string{
 }
 
 func countCells(v *observed.Cluster) *Cells {
-	if v.PDUnavailable() != "" || v.PDState.CellsAt.IsZero() {
+	if !v.IsPDAvailable() || v.PDState.CellsAt.IsZero() {
 		return nil
 	}
 	n := &Cells{Total: len(v.PDState.Cells), Incomplete: v.PDState.CellsMissingReplicas()}

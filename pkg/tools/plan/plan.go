@@ -82,8 +82,8 @@ func Make(ctx context.Context, c *capture.Capture, edited *v1alpha1.CellCluster)
 		v.SetPDState(rememberedPD(v))
 		p.RestsOn = append(p.RestsOn, "the members that the status remembers, since PD is suspended")
 	}
-	if why := v.PDUnavailable(); why != "" && v.IsBootstrapped() {
-		p.End, p.EndMessage = Waiting, why+"; until that changes, the operator restarts and moves nothing, and nothing can be planned"
+	if why := v.CheckPD(); why != nil && v.IsBootstrapped() {
+		p.End, p.EndMessage = Waiting, why.Error()+"; until that changes, the operator restarts and moves nothing, and nothing can be planned"
 		return p, nil
 	}
 	s, err := newSimulation(c, v, edited)
@@ -186,7 +186,7 @@ func (p *Plan) estimate(s *simulation, heartbeat time.Duration) {
 // restsOn lists what a plan rests on.
 func restsOn(c *capture.Capture, v *observed.Cluster, heartbeat time.Duration) []string {
 	out := []string{fmt.Sprintf("the cluster's objects at %s", c.At.UTC().Format(time.RFC3339))}
-	if v.PDUnavailable() == "" && v.IsBootstrapped() {
+	if v.IsPDAvailable() && v.IsBootstrapped() {
 		used := uint64(0)
 		for _, m := range v.Stores() {
 			used += m.Store.UsedSize

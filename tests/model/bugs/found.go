@@ -8,8 +8,8 @@ var Found = []Bug{
 	{
 		Name:   "the replacement of a PD that a user asks for is never begun in a settled cluster",
 		File:   "pkg/manager/member/pd/replacement.go",
-		Old:    "	if !areMembersKnown(c) || tooFewToReplace(c) != \"\" {",
-		New:    "	if areMembersKnown(c) || tooFewToReplace(c) != \"\" {",
+		Old:    "	if !areMembersKnown(c) || enoughToReplace(c) != nil {",
+		New:    "	if areMembersKnown(c) || enoughToReplace(c) != nil {",
 		Caught: "TestUndisturbed/replace-pd$",
 	},
 	{

@@ -8,7 +8,7 @@ var Planted = []Bug{
 	{
 		Name:   "updates do not wait for a window",
 		File:   "pkg/manager/operation.go",
-		Old:    " || o.Voluntary && UpdatesHeld(c) != \"\"",
+		Old:    " || o.Voluntary && AreUpdatesHeld(c)",
 		New:    "",
 		Caught: "TestUpdateWindows/upgrade-all",
 	},
@@ -96,8 +96,8 @@ var Planted = []Bug{
 	{
 		Name:   "a PD is replaced while the others have no quorum",
 		File:   "pkg/manager/member/pd/replacement.go",
-		Old:    "	return cmp.Or(tooFewToReplace(c), othersUnhealthy(c, m))\n",
-		New:    "	return cmp.Or(tooFewToReplace(c))\n",
+		Old:    "	return cmp.Or(enoughToReplace(c), othersHealthy(c, m))\n",
+		New:    "	return cmp.Or(enoughToReplace(c))\n",
 		Caught: "TestDecideReplacement", Unit: "pkg/manager/member/pd",
 	},
 	{
@@ -140,7 +140,7 @@ var Planted = []Bug{
 	{
 		Name:   "a store on a cordoned node is let go with leaders on it",
 		File:   "pkg/manager/member/store/node_drain.go",
-		Old:    "	if t.CannotCommit() != \"\" {\n		t.RetryAfter(leaderPollInterval)\n		return nil\n	}\n	pod := t.Member.Pod\n	if observed.IsPodReady(pod) { // PD gives no leaders to a store that is not ready\n		if ok, err := blockTransfersAndRecheck(ctx, t, leaving...); err != nil || !ok {\n			t.RetryAfter(slotRetryInterval)\n			return err\n		}\n	}\n",
+		Old:    "	if t.CheckConditions() != nil {\n		t.RetryAfter(leaderPollInterval)\n		return nil\n	}\n	pod := t.Member.Pod\n	if observed.IsPodReady(pod) { // PD gives no leaders to a store that is not ready\n		if ok, err := blockTransfersAndRecheck(ctx, t, leaving...); err != nil || !ok {\n			t.RetryAfter(slotRetryInterval)\n			return err\n		}\n	}\n",
 		New:    "	pod := t.Member.Pod\n",
 		Caught: "TestUndisturbed/drain-a-node",
 	},
@@ -161,8 +161,8 @@ var Planted = []Bug{
 	{
 		Name:   "a spare that has not come up yet is removed again",
 		File:   "pkg/manager/member/store/removal.go",
-		Old:    "c.StoresUnknown() != \"\" || !areWantedStoresServing(c)",
-		New:    "c.StoresUnknown() != \"\" || !areWantedStoresServing(c) && c.Now.IsZero()",
+		Old:    "!c.AreStoresKnown() || !areWantedStoresServing(c)",
+		New:    "!c.AreStoresKnown() || !areWantedStoresServing(c) && c.Now.IsZero()",
 		Caught: "TestCrashAtEachWrite/wiped-store",
 	},
 	{
@@ -219,8 +219,8 @@ var Planted = []Bug{
 	{
 		Name:   "one look buries a store",
 		File:   "pkg/manager/member/store/departure.go",
-		Old:    "!x.observations.confirmed(t.Cluster.Object.UID, m.Store, t.Cluster.PDState, t.CannotCommit() == \"\", heartbeat)",
-		New:    "t.CannotCommit() != \"\"",
+		Old:    "!x.observations.confirmed(t.Cluster.Object.UID, m.Store, t.Cluster.PDState, t.CheckConditions() == nil, heartbeat)",
+		New:    "t.CheckConditions() != nil",
 		Caught: "TestTombstoneNeedsTwoObservations", Unit: "pkg/manager/member/store",
 	},
 	{
@@ -233,8 +233,8 @@ var Planted = []Bug{
 	{
 		Name:   "a leader that came back in the last moment is not seen",
 		File:   "pkg/manager/member/store/leader_eviction.go",
-		Old:    "return leadersLeft(refreshed, leaving...) == \"\", nil",
-		New:    "return leadersLeft(refreshed, leaving...) == \"\" || refreshed != nil, nil",
+		Old:    "return leadersLeft(refreshed, leaving...) == nil, nil",
+		New:    "return leadersLeft(refreshed, leaving...) == nil || refreshed != nil, nil",
 		Caught: "TestLeaderReturnsBeforeRestart", Unit: "pkg/manager/member/store",
 	},
 	{

@@ -101,18 +101,13 @@ type transfer struct {
 // that moves nothing. That transfer takes PD's only slot, so that PD moves no leader back while the store stops.
 // The result is zero if no successor has a healthy peer.
 func nextTransfer(cells []pdapi.Cell, self uint64, successors map[uint64]bool) transfer {
-	var noop transfer
-	for i := range cells {
-		cell := &cells[i]
-		for _, peer := range cell.Peers {
-			switch {
-			case !successors[peer.StoreID] || !cell.IsPeerHealthy(peer):
-			case cell.IsLedBy(self):
-				return transfer{cell: cell.ID, toPeer: peer.ID, moves: true}
-			case cell.IsLedBy(peer.StoreID):
-				noop = transfer{cell: cell.ID, toPeer: peer.ID}
-			}
-		}
+	canLead := func(store uint64) bool { return successors[store] }
+	if moves, _ := pdapi.ChooseTransfers(cells, []uint64{self}, canLead); len(moves) > 0 {
+		return transfer{cell: moves[0].Cell, toPeer: moves[0].ToPeer, moves: true}
 	}
-	return noop
+	if noops := pdapi.NoopTransfers(cells, canLead); len(noops) > 0 {
+		last := noops[len(noops)-1]
+		return transfer{cell: last.Cell, toPeer: last.ToPeer}
+	}
+	return transfer{}
 }

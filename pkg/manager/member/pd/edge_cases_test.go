@@ -23,6 +23,7 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/member/pd"
+	"github.com/deepfabric/elasticell-operator/pkg/manager/member/store"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
@@ -32,7 +33,7 @@ import (
 
 // firstStep returns the step of the first operation that has one.
 func firstStep(v *observed.Cluster) *manager.Step {
-	for _, o := range cellcluster.Operations() {
+	for _, o := range cellcluster.Operations(pd.NewMemberManager(nil), store.NewMemberManager(nil)) {
 		if s := o.Decide(v); s != nil {
 			return s
 		}
@@ -42,7 +43,7 @@ func firstStep(v *observed.Cluster) *manager.Step {
 
 // operation returns an operation from the table.
 func operation(name string) *manager.Operation {
-	table := cellcluster.Operations()
+	table := cellcluster.Operations(pd.NewMemberManager(nil), store.NewMemberManager(nil))
 	return &table[slices.IndexFunc(table, func(o manager.Operation) bool { return o.Name == name })]
 }
 
@@ -128,7 +129,7 @@ func TestRecreateOverOldVolumes(t *testing.T) {
 		f.Add(Claim(c, naming.PD, i, func(p *corev1.PersistentVolumeClaim) { p.Labels[naming.LabelMemberID] = "a1" }))
 	}
 	v := f.Observe(c, nil)
-	join := pd.DecideMembership(v, pd.DecideReplicas(v))
+	join := pd.DecideMembership(v, pd.Scaler{}.Replicas(v))
 	assert.Equal(t, startplan.ClusterExisting, join.State)
 	require.Len(t, join.Members, 3)
 	refused := errors.New("connection refused")
@@ -147,7 +148,7 @@ func TestScaledToZeroByHand(t *testing.T) {
 		f.Pods.Remove(f.Pods.Get(Namespace, naming.Pod("demo", naming.PD, i)))
 		f.Add(Claim(c, naming.PD, i))
 	}
-	assert.EqualValues(t, 3, pd.DecideReplicas(f.Observe(c, nil)))
+	assert.EqualValues(t, 3, pd.Scaler{}.Replicas(f.Observe(c, nil)))
 }
 
 // The number of PDs changes before there is a quorum that could change the membership.

@@ -4,7 +4,6 @@
 package pd
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
@@ -36,12 +35,4 @@ func hasMemberData(c *observed.Cluster) bool {
 	return slices.ContainsFunc(c.PD.WithClaims(), func(m *observed.Member) bool {
 		return m.Claim.Labels[naming.LabelMemberID] != "" && !m.IsRetired()
 	})
-}
-
-// DecideReplicas returns how many PDs the StatefulSet asks for. Members are added and removed one at a time,
-// together with a change of PD's own membership, so an existing StatefulSet is not resized here. A StatefulSet that was
-// deleted, or scaled to zero by hand, gets its old number back. So does a cluster that is recreated over its old
-// volumes: PD would never admit more members than the old membership has.
-func DecideReplicas(c *observed.Cluster) int32 {
-	return cmp.Or(c.PD.Replicas(), c.PD.KnownReplicas(), c.Object.Spec.PD.Replicas)
 }

@@ -80,7 +80,7 @@ func TestDecideReplicas(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := NewFakeDependencies()
 			test.add(f)
-			assert.Equal(t, test.want, pd.DecideReplicas(f.Observe(test.cluster, nil)))
+			assert.Equal(t, test.want, pd.Scaler{}.Replicas(f.Observe(test.cluster, nil)))
 		})
 	}
 }

@@ -4,6 +4,7 @@
 package store
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
@@ -13,38 +14,38 @@ import (
 )
 
 // LeadersMoved requires that a store leads no cell that another store could lead.
-func LeadersMoved(c *observed.Cluster, m *observed.Member) string { return leadersLeft(c, m.Store.ID) }
+func LeadersMoved(c *observed.Cluster, m *observed.Member) error { return leadersLeft(c, m.Store.ID) }
 
 // LeadersMovedOrOverdue is LeadersMoved, unless the eviction takes too long and spec.store.evictLeaderTimeoutPolicy
 // lets the upgrade proceed.
-func LeadersMovedOrOverdue(c *observed.Cluster, m *observed.Member) string {
+func LeadersMovedOrOverdue(c *observed.Cluster, m *observed.Member) error {
 	if isEvictionOverdue(c, m) && c.Object.Spec.Store.EvictLeaderTimeoutPolicy == v1alpha1.EvictProceed {
-		return ""
+		return nil
 	}
 	return LeadersMoved(c, m)
 }
 
 // CordonedNodesLeadNothing is LeadersMoved for all stores on cordoned nodes.
-func CordonedNodesLeadNothing(c *observed.Cluster, _ *observed.Member) string {
+func CordonedNodesLeadNothing(c *observed.Cluster, _ *observed.Member) error {
 	return leadersLeft(c, storesOnCordonedNodes(c)...)
 }
 
-func leadersLeft(c *observed.Cluster, leaving ...uint64) string {
-	if transfers, _ := ChooseTransfers(c.PDState, c.PDState.Cells, leaving...); len(transfers) > 0 {
-		return fmt.Sprintf("%d leaders have not moved yet", len(transfers))
+func leadersLeft(c *observed.Cluster, leaving ...uint64) error {
+	if transfers, _ := ChooseTransfers(c.PDState, leaving...); len(transfers) > 0 {
+		return fmt.Errorf("%d leaders have not moved yet", len(transfers))
 	}
-	return ""
+	return nil
 }
 
 // VolumesStay requires that no eviction would delete the volume of a store that PD still counts on. Until a store is
 // drained its replicas are needed, even if it is marked for replacement or removal.
-func VolumesStay(c *observed.Cluster, _ *observed.Member) string {
+func VolumesStay(c *observed.Cluster, _ *observed.Member) error {
 	for _, m := range c.Store.WithPods() {
 		if wouldLoseVolume(m) {
-			return fmt.Sprintf("stopping pod %s would delete its volume", m.Name)
+			return fmt.Errorf("stopping pod %s would delete its volume", m.Name)
 		}
 	}
-	return ""
+	return nil
 }
 
 func wouldLoseVolume(m *observed.Member) bool {
@@ -52,59 +53,69 @@ func wouldLoseVolume(m *observed.Member) bool {
 }
 
 // ReplacedStoreIsTombstone requires that PD lists the store that is being replaced as a tombstone.
-func ReplacedStoreIsTombstone(c *observed.Cluster, m *observed.Member) string {
+func ReplacedStoreIsTombstone(c *observed.Cluster, m *observed.Member) error {
 	id := replacedStoreID(c, m)
 	if s := c.PDState.Store(id); id == 0 || s == nil || s.State != pdapi.Tombstone {
-		return "the store is not a tombstone"
+		return errors.New("the store is not a tombstone")
 	}
-	return ""
+	return nil
 }
 
 // OldVolumeDeleted requires that a new store does not get the volume of a removed store. The volume manager deletes
 // such a volume.
-func OldVolumeDeleted(_ *observed.Cluster, m *observed.Member) string {
-	if m.IsRetired() || m.ClaimTerminating() {
-		return fmt.Sprintf("volume claim %s of a removed store must be deleted first", m.Claim.Name)
+func OldVolumeDeleted(_ *observed.Cluster, m *observed.Member) error {
+	if m.HasObsoleteClaim() {
+		return fmt.Errorf("volume claim %s of a removed store must be deleted first", m.Claim.Name)
 	}
-	return ""
+	return nil
 }
 
 // NoPDReplaced requires that no PD is being replaced.
-func NoPDReplaced(c *observed.Cluster, _ *observed.Member) string {
+func NoPDReplaced(c *observed.Cluster, _ *observed.Member) error {
 	if r := desired.PDReplacementFrom(c.StartConfigMap); r != nil {
-		return fmt.Sprintf("PD %s is being replaced", r.Pod)
+		return fmt.Errorf("PD %s is being replaced", r.Pod)
 	}
-	return ""
+	return nil
 }
 
 // StoresKnown requires that PD's answer says something about the stores.
-func StoresKnown(c *observed.Cluster, _ *observed.Member) string { return c.StoresUnknown() }
+func StoresKnown(c *observed.Cluster, _ *observed.Member) error { return c.CheckStoresKnown() }
 
 // OthersServe requires that the cluster can do without the store that is to be evicted. A store that is ready must be
 // healthy itself, since nobody knows which one Kubernetes will be asked to evict.
-func OthersServe(c *observed.Cluster, m *observed.Member) string {
+func OthersServe(c *observed.Cluster, m *observed.Member) error {
 	switch {
 	case m == nil:
-		return "no store on a cordoned node is waiting, or other work comes first"
+		return errors.New("no store on a cordoned node is waiting, or other work comes first")
 	case !observed.IsPodReady(m.Pod):
-		return c.OtherStoresUnhealthy(m.Name)
+		return c.CheckOtherStores(m.Name)
 	}
-	return c.StoresUnhealthy()
+	return c.CheckStores()
+}
+
+// NoStoreInPod requires that PD knows only tombstones at a pod's address.
+func NoStoreInPod(_ *observed.Cluster, m *observed.Member) error {
+	if m.Store != nil {
+		return fmt.Errorf("store %d is not a tombstone yet", m.Store.ID)
+	}
+	return nil
 }
 
 // Drained requires that a store that reports to PD holds nothing any more; see IsDrained.
-func Drained(c *observed.Cluster, m *observed.Member) string { return emptyIf(IsDrained(c, m), m) }
-
-// DrainedWithoutReport requires that a lost store holds nothing any more; see IsDrainedWithoutReport.
-func DrainedWithoutReport(c *observed.Cluster, m *observed.Member) string {
-	return emptyIf(IsDrainedWithoutReport(c, m), m)
+func Drained(c *observed.Cluster, m *observed.Member) error {
+	return errorUnlessDrained(IsDrained(c, m), m)
 }
 
-func emptyIf(drained bool, m *observed.Member) string {
+// DrainedWithoutReport requires that a lost store holds nothing any more; see IsDrainedWithoutReport.
+func DrainedWithoutReport(c *observed.Cluster, m *observed.Member) error {
+	return errorUnlessDrained(IsDrainedWithoutReport(c, m), m)
+}
+
+func errorUnlessDrained(drained bool, m *observed.Member) error {
 	if drained {
-		return ""
+		return nil
 	}
-	return fmt.Sprintf("store %d may still hold data", m.Store.ID)
+	return fmt.Errorf("store %d may still hold data", m.Store.ID)
 }
 
 // IsDrainedWithoutReport reports whether a store that does not report to PD holds nothing any more: PD has removed it
@@ -129,7 +140,7 @@ func IsDrainedWithoutReport(c *observed.Cluster, m *observed.Member) bool {
 const requiredSpacePercent = 120
 
 // OthersHaveRoom requires that the other stores can take over the data of a store.
-func OthersHaveRoom(c *observed.Cluster, m *observed.Member) string {
+func OthersHaveRoom(c *observed.Cluster, m *observed.Member) error {
 	// PD uses its old number of replicas until it restarts with the new one.
 	replicas := max(int(*c.Object.Spec.PD.Config.MaxReplicas), c.PDState.System.MaxReplicas)
 	var space uint64
@@ -141,13 +152,13 @@ func OthersHaveRoom(c *observed.Cluster, m *observed.Member) string {
 		}
 	}
 	if up < replicas {
-		return fmt.Sprintf("only %d stores would remain up, but cells have %d replicas; raise spec.store.replicas", up, replicas)
+		return fmt.Errorf("only %d stores would remain up, but cells have %d replicas; raise spec.store.replicas", up, replicas)
 	}
 	if most := maxDataSize(c, m.Store); space < most/100*requiredSpacePercent {
-		return fmt.Sprintf("the other stores have no room below spec.pd.config.storageThreshold for the data of store %d, up to %s; grow the volumes, or raise spec.store.replicas",
+		return fmt.Errorf("the other stores have no room below spec.pd.config.storageThreshold for the data of store %d, up to %s; grow the volumes, or raise spec.store.replicas",
 			m.Store.ID, formatRoundedUp(most))
 	}
-	return ""
+	return nil
 }
 
 // maxDataSize returns how many bytes of data a store holds at most. PD knows how much of the disk is taken,

@@ -4,7 +4,6 @@
 package store
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,51 +46,17 @@ func markLeaderEviction(ctx context.Context, t *manager.Turn) error {
 	return t.Controls.PodControl.PatchMetadata(ctx, t.Member.Pod, control.Metadata{Annotations: map[string]*string{naming.AnnotationEvicting: &value}})
 }
 
-const endEviction manager.Action = "EndLeaderEviction"
-
-// NextLeaderReturn lets a store lead cells again if its restart or removal was about to begin and may no longer, as when a
-// window closes. Otherwise the time in which its leaders moved away would count in the next window, too.
-func NextLeaderReturn(c *observed.Cluster, _ *manager.Conditions) *manager.Step {
-	if c.Store.StatefulSet == nil || manager.UpdatesHeld(c) == "" {
-		return nil
-	}
-	for _, m := range c.Store.WithPods() {
-		restarts, leaves := evictingLeadersSince(m.Pod, upgradePurpose(c)), evictingLeadersSince(m.Pod, removal.purpose)
-		begun := m.State == observed.Draining || m.IsRetired() // its removal is finished in any case
-		if m.Pod.DeletionTimestamp == nil && !begun && (!restarts.IsZero() || !leaves.IsZero()) {
-			return &manager.Step{Member: m, Action: endEviction, Message: fmt.Sprintf("updates are held back again, so pod %s may lead cells", m.Name)}
-		}
-	}
-	return nil
-}
-
-// RunLeaderReturn removes the mark of a leader eviction. PD then moves leaders to the store by itself. Another mark lets the
-// status say that the window was too short.
-func RunLeaderReturn(ctx context.Context, t *manager.Turn) error {
-	marks := map[string]*string{naming.AnnotationEvicting: nil, naming.AnnotationInterrupted: new("true")}
-	if err := t.Controls.PodControl.PatchMetadata(ctx, t.Member.Pod, control.Metadata{Annotations: marks}); err != nil {
-		return err
-	}
-	t.RecordEvent("Stopped moving the leaders away from pod %s, since updates are held back again", t.Member.Name)
-	return nil
-}
-
-// moveLeadersAway marks the pod of a step, and then has PD move the leaders away from its store. It is done when
-// nothing prevents the step that cannot be undone. remaining is how many cells the store still leads.
-func moveLeadersAway(ctx context.Context, t *manager.Turn) (remaining int, done bool, err error) {
+// moveLeadersAway marks the pod of a step, and then has PD move the leaders away from its store.
+func moveLeadersAway(ctx context.Context, t *manager.Turn) (ready bool, err error) {
 	if evictingLeadersSince(t.Member.Pod, t.Purpose).IsZero() {
-		return 0, false, markLeaderEviction(ctx, t)
+		return false, markLeaderEviction(ctx, t)
 	}
-	if t.Cluster.StoresUnknown() == "" && t.Member.Store != nil {
-		if remaining, err = transferLeaders(ctx, t, t.Member.Store.ID); err != nil {
-			return 0, false, fmt.Errorf("move the leaders away from store %d: %w", t.Member.Store.ID, err)
+	if t.Cluster.AreStoresKnown() && t.Member.Store != nil {
+		if err := transferLeaders(ctx, t, t.Member.Store.ID); err != nil {
+			return false, fmt.Errorf("move the leaders away from store %d: %w", t.Member.Store.ID, err)
 		}
 	}
-	if t.CannotCommit() != "" {
-		t.RetryAfter(leaderPollInterval)
-		return remaining, false, nil
-	}
-	return remaining, true, nil
+	return true, nil
 }
 
 // upgradePurpose returns the purpose of leader evictions that lead to a restart with the current template. A template
@@ -100,70 +65,30 @@ func upgradePurpose(c *observed.Cluster) string {
 	return fmt.Sprintf("%s/%d", desired.RestartHash(c.Store.StatefulSet.Spec.Template.Annotations), c.Store.StatefulSet.Generation)
 }
 
-// Transfer moves the leadership of a cell to one of its peers.
-type Transfer struct{ Cell, ToPeer uint64 }
-
-// ChooseTransfers finds a new leader for each cell that a leaving store leads: a peer on an Up store that
-// reports to PD, neither pending nor down. A transfer to a dead store would block all others for five
-// minutes. If no other store can lead a cell, it goes to a leaving store that is later in the list. stuck
-// counts the cells without a possible new leader.
-func ChooseTransfers(state *pdstate.Snapshot, cells []pdapi.Cell, leaving ...uint64) (transfers []Transfer, stuck int) {
-	rank := func(store uint64) int {
-		if i := slices.Index(leaving, store); i >= 0 {
-			return i
-		}
-		return len(leaving)
-	}
-	load := map[uint64]int{}
-	for i := range cells {
-		if l := cells[i].Leader; l != nil {
-			load[l.StoreID]++
-		}
-	}
-	for i := range cells {
-		if cells[i].Leader == nil || rank(cells[i].Leader.StoreID) == len(leaving) {
-			continue
-		}
-		from := rank(cells[i].Leader.StoreID)
-		best, found := pdapi.Peer{}, false
-		for _, p := range cells[i].Peers {
-			if rank(p.StoreID) <= from || !canLead(state, &cells[i], p) {
-				continue
-			}
-			if !found || cmp.Or(cmp.Compare(rank(best.StoreID), rank(p.StoreID)), cmp.Compare(load[p.StoreID], load[best.StoreID])) < 0 {
-				best, found = p, true
-			}
-		}
-		if !found {
-			stuck++
-			continue
-		}
-		load[best.StoreID]++
-		transfers = append(transfers, Transfer{Cell: cells[i].ID, ToPeer: best.ID})
-	}
-	return transfers, stuck
-}
-
-func canLead(state *pdstate.Snapshot, cell *pdapi.Cell, p pdapi.Peer) bool {
-	s := state.Store(p.StoreID)
-	return s != nil && s.State == pdapi.Up && state.Freshness(s) == pdstate.Fresh && cell.IsPeerHealthy(p)
+// ChooseTransfers finds a new leader for each cell that a leaving store leads, on a store that is Up and reports to PD.
+// See pdapi.ChooseTransfers.
+func ChooseTransfers(state *pdstate.Snapshot, leaving ...uint64) (transfers []pdapi.Transfer, stuck int) {
+	return pdapi.ChooseTransfers(state.Cells, leaving, func(id uint64) bool {
+		s := state.Store(id)
+		return s != nil && s.State == pdapi.Up && state.Freshness(s) == pdstate.Fresh
+	})
 }
 
 // transferLeaders asks PD to move the leaders away from leaving stores, as the cells report them at this moment.
-// It returns how many cells the stores still lead. PD moves one leader at a time, with a heartbeat of its cell, and
+// PD moves one leader at a time, with a heartbeat of its cell, and
 // moves some back after a while. So the caller repeats this until none is left, and then stops the store at once.
-func transferLeaders(ctx context.Context, t *manager.Turn, leaving ...uint64) (remaining int, err error) {
-	transfers, stuck := ChooseTransfers(t.Cluster.PDState, t.Cluster.PDState.Cells, leaving...)
+func transferLeaders(ctx context.Context, t *manager.Turn, leaving ...uint64) error {
+	transfers, _ := ChooseTransfers(t.Cluster.PDState, leaving...)
 	for _, x := range transfers {
 		err := t.PD.TransferLeader(ctx, x.Cell, x.ToPeer)
 		if errors.Is(err, pdapi.ErrLimited) {
 			break // PD moves one at a time; the next round asks for the rest
 		}
 		if err != nil {
-			return 0, fmt.Errorf("move the leader of cell %d: %w", x.Cell, err)
+			return fmt.Errorf("move the leader of cell %d: %w", x.Cell, err)
 		}
 	}
-	return len(transfers) + stuck, nil
+	return nil
 }
 
 // slotRetryInterval is the time between two attempts to take PD's transfer slot.
@@ -188,23 +113,18 @@ func blockTransfersAndRecheck(ctx context.Context, t *manager.Turn, leaving ...u
 		return false, fmt.Errorf("block leader transfers while a store stops: %w", err)
 	}
 	refreshed := t.Cluster.Refresh(ctx, t.PD)
-	if refreshed.StoresUnhealthy() != "" {
+	if refreshed.CheckStores() != nil {
 		return false, nil
 	}
-	return leadersLeft(refreshed, leaving...) == "", nil
+	return leadersLeft(refreshed, leaving...) == nil, nil
 }
 
 // noopTransfer returns a transfer that moves nothing: it names the current leader of a cell that another
 // store leads. It picks another cell each time, since PD drops requests for a cell that it is busy with.
-func noopTransfer(c *observed.Cluster, leaving []uint64) (Transfer, bool) {
-	var idle []Transfer
-	for i := range c.PDState.Cells {
-		if cell := &c.PDState.Cells[i]; cell.Leader != nil && !slices.Contains(leaving, cell.Leader.StoreID) {
-			idle = append(idle, Transfer{cell.ID, cell.Leader.ID})
-		}
-	}
+func noopTransfer(c *observed.Cluster, leaving []uint64) (pdapi.Transfer, bool) {
+	idle := pdapi.NoopTransfers(c.PDState.Cells, func(id uint64) bool { return !slices.Contains(leaving, id) })
 	if len(idle) == 0 {
-		return Transfer{}, false
+		return pdapi.Transfer{}, false
 	}
 	return idle[int(c.PDState.At.UnixNano()/int64(slotRetryInterval))%len(idle)], true
 }

@@ -36,27 +36,28 @@ func TestChooseTransfers(t *testing.T) {
 	tests := map[string]struct {
 		cells  []pdapi.Cell
 		modify []StateModifier
-		want   []store.Transfer
+		want   []pdapi.Transfer
 		stuck  int
 	}{
 		"no cells":                      {nil, nil, nil, 0},
 		"led by others":                 {[]pdapi.Cell{cell(1, 2, 1), cell(2, 3, 1)}, nil, nil, 0},
 		"without a leader":              {[]pdapi.Cell{leaderless}, nil, nil, 0},
-		"to the other":                  {[]pdapi.Cell{cell(1, 1, 2)}, nil, []store.Transfer{{Cell: 1, ToPeer: 12}}, 0},
-		"to those that lead least":      {[]pdapi.Cell{cell(1, 1, 2, 3), cell(2, 1, 2, 3), cell(3, 2, 3)}, nil, []store.Transfer{{Cell: 1, ToPeer: 13}, {Cell: 2, ToPeer: 22}}, 0},
-		"never to a silent store":       {[]pdapi.Cell{cell(1, 1, 2, 3)}, []StateModifier{SetStore(2, NotReporting)}, []store.Transfer{{Cell: 1, ToPeer: 13}}, 0},
+		"to the other":                  {[]pdapi.Cell{cell(1, 1, 2)}, nil, []pdapi.Transfer{{Cell: 1, ToPeer: 12}}, 0},
+		"to those that lead least":      {[]pdapi.Cell{cell(1, 1, 2, 3), cell(2, 1, 2, 3), cell(3, 2, 3)}, nil, []pdapi.Transfer{{Cell: 1, ToPeer: 13}, {Cell: 2, ToPeer: 22}}, 0},
+		"never to a silent store":       {[]pdapi.Cell{cell(1, 1, 2, 3)}, []StateModifier{SetStore(2, NotReporting)}, []pdapi.Transfer{{Cell: 1, ToPeer: 13}}, 0},
 		"never to an unheard store":     {[]pdapi.Cell{cell(1, 1, 2)}, []StateModifier{SetStore(2, NoHeartbeatYet)}, nil, 1},
 		"never to a Down store":         {[]pdapi.Cell{cell(1, 1, 2)}, []StateModifier{SetStore(2, InState(pdapi.Down))}, nil, 1},
 		"never to a store nobody knows": {[]pdapi.Cell{cell(1, 1, 9)}, nil, nil, 1},
 		"never to a pending peer":       {[]pdapi.Cell{pending}, nil, nil, 1},
-		"never to a peer that is down":  {[]pdapi.Cell{down}, nil, []store.Transfer{{Cell: 1, ToPeer: 13}}, 0},
+		"never to a peer that is down":  {[]pdapi.Cell{down}, nil, []pdapi.Transfer{{Cell: 1, ToPeer: 13}}, 0},
 		"a single replica":              {[]pdapi.Cell{cell(1, 1)}, nil, nil, 1},
-		"those that cannot and who can": {[]pdapi.Cell{cell(1, 1), cell(2, 1, 4)}, nil, []store.Transfer{{Cell: 2, ToPeer: 24}}, 1},
+		"those that cannot and who can": {[]pdapi.Cell{cell(1, 1), cell(2, 1, 4)}, nil, []pdapi.Transfer{{Cell: 2, ToPeer: 24}}, 1},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			state := PDState(c, append([]StateModifier{Stores(4)}, test.modify...)...)
-			transfers, stuck := store.ChooseTransfers(state, test.cells, 1)
+			state.Cells = test.cells
+			transfers, stuck := store.ChooseTransfers(state, 1)
 			assert.Equal(t, test.want, transfers)
 			assert.Equal(t, test.stuck, stuck)
 		})
@@ -66,8 +67,9 @@ func TestChooseTransfers(t *testing.T) {
 // If several stores leave, their leaders move to stores that stay, and otherwise to the store that leaves last.
 func TestChooseTransfersOfSeveralStores(t *testing.T) {
 	state := PDState(clusterWithStores(4), Stores(4))
-	transfers, stuck := store.ChooseTransfers(state, []pdapi.Cell{cell(1, 1, 2, 3), cell(2, 2, 1, 3), cell(3, 1, 2), cell(4, 2, 1), cell(5, 3, 1)}, 1, 2)
-	assert.Equal(t, []store.Transfer{{Cell: 1, ToPeer: 13}, {Cell: 2, ToPeer: 23}, {Cell: 3, ToPeer: 32}}, transfers)
+	state.Cells = []pdapi.Cell{cell(1, 1, 2, 3), cell(2, 2, 1, 3), cell(3, 1, 2), cell(4, 2, 1), cell(5, 3, 1)}
+	transfers, stuck := store.ChooseTransfers(state, 1, 2)
+	assert.Equal(t, []pdapi.Transfer{{Cell: 1, ToPeer: 13}, {Cell: 2, ToPeer: 23}, {Cell: 3, ToPeer: 32}}, transfers)
 	assert.Equal(t, 1, stuck, "cell 4 is on leaving stores alone, and led by the last of them")
 }
 
@@ -100,7 +102,8 @@ func FuzzChooseTransfers(f *testing.F) {
 			}
 			cells = append(cells, x)
 		}
-		transfers, stuck := store.ChooseTransfers(state, cells, 1)
+		state.Cells = cells
+		transfers, stuck := store.ChooseTransfers(state, 1)
 		led := 0
 		for i := range cells {
 			if cells[i].IsLedBy(1) {

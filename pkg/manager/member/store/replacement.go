@@ -4,6 +4,7 @@
 package store
 
 import (
+	"context"
 	"fmt"
 	"strconv"
 
@@ -16,38 +17,43 @@ import (
 // it, somebody has had PD drain the store, or the store is lost. PD moves the replicas of a lost store by itself after
 // spec.pd.config.maxStoreDownTime, and a spare store takes them.
 
-// NextReplacement begins to replace a store that serves, since a user has requested it.
-func NextReplacement(c *observed.Cluster, when *manager.Conditions) *manager.Step {
+// nextReplacement begins to replace a store that serves, since a user has requested it.
+func nextReplacement(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 	m := storeToReplace(c)
-	if c.Store.StatefulSet == nil || c.StoresUnknown() != "" || m == nil || when.Start.WhyNot(c, m) != "" && isPDUpgradeDue(c) {
+	if c.Store.StatefulSet == nil || !c.AreStoresKnown() || m == nil {
 		return nil
+	}
+	if when.Start.Check(c, m) != nil && isPDUpgradeDue(c) {
+		return nil // the new spec of the PDs may be what makes the cluster healthy
 	}
 	return replacement.begin(c, m, when, fmt.Sprintf("store %d in pod %s", m.Store.ID, m.Name))
 }
 
-// NextReplacementInProgress finishes the replacement of a store that PD drains and that is not to be removed.
-func NextReplacementInProgress(c *observed.Cluster, _ *manager.Conditions) *manager.Step {
-	if c.StoresUnknown() != "" {
+// nextReplacementInProgress finishes the replacement of a store that PD drains and that is not to be removed.
+func nextReplacementInProgress(c *observed.Cluster, _ *manager.Conditions) *manager.Step {
+	if !c.AreStoresKnown() {
 		return nil
 	}
 	for _, m := range c.Stores() {
-		if m.State != observed.Draining || m.Ordinal < 0 || m.Ordinal >= c.Store.Replicas() || m.Claim == nil || m.IsRetired() {
+		if m.State != observed.Draining || !isAmongFirst(m, c.Store.Replicas()) || !hasLiveClaim(m) {
 			continue
 		}
-		if id := m.BeingReplaced(); id == 0 && m.Ordinal == c.Store.Replicas()-1 && c.Store.Replicas() > c.Object.Spec.Store.Replicas {
+		isNextToBeRemoved := m.Ordinal == c.Store.Replicas()-1 && c.Store.Replicas() > c.Object.Spec.Store.Replicas
+		if id := m.BeingReplaced(); id == 0 && isNextToBeRemoved {
 			continue // it is removed
 		} else if id != m.Store.ID {
-			return replacement.storeStep(m, markVolume, ", since PD is draining it, which cannot be undone: %s", replacement.marking)
+			return replacement.step(m, markVolume, "replacing store %d in pod %s, since PD is draining it, "+
+				"which cannot be undone: marking its volume for replacement", m.Store.ID, m.Name)
 		}
 		return replacement.drainStep(c, m)
 	}
 	return nil
 }
 
-// NextRecreation deletes the claim and the pod of a replaced store, so that the StatefulSet recreates both.
-func NextRecreation(c *observed.Cluster, when *manager.Conditions) *manager.Step {
+// nextRecreation deletes the claim and the pod of a replaced store, so that the StatefulSet recreates both.
+func nextRecreation(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 	for _, m := range c.Store.Wanted() {
-		if when.Start.WhyNot(c, m) != "" {
+		if when.Start.Check(c, m) != nil {
 			continue
 		}
 		id := replacedStoreID(c, m)
@@ -78,8 +84,9 @@ func replacedStoreID(c *observed.Cluster, m *observed.Member) uint64 {
 // is not marked, for example a tombstone made by hand. Such a store can never start again. The ID is 0 if there
 // is no such tombstone, or if the pod was ready until recently.
 func unmarkedTombstone(c *observed.Cluster, m *observed.Member) uint64 {
-	if m.Claim == nil || m.IsRetired() || m.Pod == nil || m.Store != nil || m.Ordinal >= c.Object.Spec.Store.Replicas ||
-		observed.NotReadyFor(m.Pod, c.Now) <= c.Object.Spec.Store.Failover.Period.Duration {
+	spec := &c.Object.Spec.Store
+	isDown := m.Pod != nil && m.Store == nil && observed.NotReadyFor(m.Pod, c.Now) > spec.Failover.Period.Duration
+	if !isDown || !hasLiveClaim(m) || m.Ordinal >= spec.Replicas {
 		return 0
 	}
 	id, err := strconv.ParseUint(m.Claim.Labels[naming.LabelStoreID], 10, 64)
@@ -96,5 +103,33 @@ func storeToReplace(c *observed.Cluster) *observed.Member {
 			return m
 		}
 	}
+	return nil
+}
+
+// runRecreation deletes the claim of a replaced store and right after it the pod, so that the pod does not
+// start again on the volume that is being deleted.
+func runRecreation(ctx context.Context, t *manager.Turn) error {
+	m := t.Member
+	if t.Action == keepVolume {
+		return updateMark(ctx, t)
+	}
+	// A crashing pod changes all the time, and the cache lags behind.
+	pod, err := t.Controls.Live.Pod(ctx, t.Cluster.Object.Namespace, m.Name)
+	if err != nil {
+		return fmt.Errorf("get pod %s: %w", m.Name, err)
+	}
+	if !m.ClaimTerminating() {
+		if err := t.Controls.PVCControl.Delete(ctx, m.Claim); err != nil {
+			return err
+		}
+		t.RecordEvent("Deleted volume claim %s, whose store is a tombstone", m.Claim.Name)
+	}
+	if pod == nil || pod.DeletionTimestamp != nil || m.Pod == nil || m.Pod.UID != pod.UID {
+		return nil
+	}
+	if err := t.Controls.PodControl.Delete(ctx, pod); err != nil {
+		return err
+	}
+	t.RecordEvent("Deleted pod %s, to recreate it with a new volume", m.Name)
 	return nil
 }

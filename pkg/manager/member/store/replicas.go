@@ -10,10 +10,10 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
 )
 
-// DecideReplicas returns how many stores the StatefulSet should have, and what further stores wait for. Exactly one
+// Replicas returns how many stores the StatefulSet should have, and what further stores wait for. Exactly one
 // store starts first: several stores that start at once on an empty cluster would each create the first cells. The
 // others follow once the status has recorded the bootstrap, so that a restarted operator cannot forget it.
-func DecideReplicas(c *observed.Cluster) (replicas int32, wait manager.Cause) {
+func (Scaler) Replicas(c *observed.Cluster) (replicas int32, wait manager.Cause) {
 	have, want := c.Store.Replicas(), c.Object.Spec.Store.Replicas
 	if c.Store.StatefulSet == nil && c.IsBootstrapped() {
 		have = replicasToRecreate(c) // a deleted StatefulSet is recreated with as many stores as before
@@ -28,10 +28,10 @@ func DecideReplicas(c *observed.Cluster) (replicas int32, wait manager.Cause) {
 		want = max(want, replicasWithData(c))
 		if blocked := manager.FirstBlockedOrdinal(&c.Store, have, want); blocked < want {
 			return blocked, manager.Cause{Reason: v1alpha1.ReasonWaitingForVolume,
-				Message: "waiting to add stores: " + OldVolumeDeleted(c, c.Store.Member(blocked))}
+				Message: "waiting to add stores: " + OldVolumeDeleted(c, c.Store.Member(blocked)).Error()}
 		}
 		return want, manager.Cause{}
-	case c.PDUnavailable() != "":
+	case !c.IsPDAvailable():
 		return have, manager.Cause{Reason: v1alpha1.ReasonWaitingForPD, Message: "waiting to start stores: PD is not available yet"}
 	case c.PDState.System.AlreadyBootstrapped:
 		return max(have, 1), manager.Cause{Reason: v1alpha1.ReasonWaitingForBootstrap, Message: "recording that the first store has created the first cells"}

@@ -82,7 +82,7 @@ func TestDecideReplicas(t *testing.T) {
 			if test.add != nil {
 				test.add(f)
 			}
-			replicas, wait := store.DecideReplicas(f.Observe(test.cluster, test.state))
+			replicas, wait := store.Scaler{}.Replicas(f.Observe(test.cluster, test.state))
 			assert.Equal(t, test.want, replicas)
 			assert.Equal(t, test.reason, wait.Reason, wait.Message)
 		})

@@ -4,6 +4,7 @@
 package store
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -20,19 +21,24 @@ func spareCount(c *observed.Cluster) int32 {
 	return max(c.Store.Replicas()-c.Object.Spec.Store.Replicas, 0)
 }
 
-// NextSpare adds a spare.
-func NextSpare(c *observed.Cluster, when *manager.Conditions) *manager.Step {
+// nextSpare adds a spare.
+func nextSpare(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 	why := SpareReason(c)
 	next := c.Store.Next()
-	if why == "" || when.Start.WhyNot(c, next) != "" {
+	if why == "" || when.Start.Check(c, next) != nil {
 		return nil
 	}
 	return replacement.step(next, addSpare, "adding spare store %s: %s", next.Name, why)
 }
 
+func runSpare(ctx context.Context, t *manager.Turn) error {
+	event := fmt.Sprintf("Added spare pod %s: %s", t.Member.Name, SpareReason(t.Cluster))
+	return t.Resize(ctx, &t.Cluster.Store, t.Member.Ordinal+1, event)
+}
+
 // SpareReason explains why a spare is to be added; "" if none is needed.
 func SpareReason(c *observed.Cluster) string {
-	if c.Store.StatefulSet == nil || !c.IsBootstrapped() || c.StoresUnknown() != "" || c.Store.Replicas() < c.Object.Spec.Store.Replicas {
+	if c.Store.StatefulSet == nil || !c.IsBootstrapped() || !c.AreStoresKnown() || c.Store.Replicas() < c.Object.Spec.Store.Replicas {
 		return ""
 	}
 	if isRemovalUnderWay(c) {
@@ -80,14 +86,14 @@ func spareForDrain(c *observed.Cluster) string {
 // storesDrainingForReplacement returns the stores that PD is draining although the spec asks for them.
 func storesDrainingForReplacement(c *observed.Cluster) []*observed.Member {
 	return slices.DeleteFunc(slices.Clone(c.Stores()), func(m *observed.Member) bool {
-		return m.State != observed.Draining || m.Ordinal < 0 || m.Ordinal >= c.Object.Spec.Store.Replicas
+		return m.State != observed.Draining || !isAmongFirst(m, c.Object.Spec.Store.Replicas)
 	})
 }
 
 // spareForReplacement asks for a spare if a store is to be replaced on request and cannot be drained without one.
 func spareForReplacement(c *observed.Cluster) string {
 	m := storeToReplace(c)
-	if m == nil || !canAddSpare(c) || c.Unhealthy() != "" || OthersHaveRoom(c, m) == "" {
+	if m == nil || !canAddSpare(c) || c.CheckHealth() != nil || OthersHaveRoom(c, m) == nil {
 		return ""
 	}
 	return fmt.Sprintf("store %d in pod %s is to be replaced, and the other stores cannot take over its data", m.Store.ID, m.Name)

@@ -57,7 +57,7 @@ func TestDecideReplicas(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			replicas, handOver := proxy.DecideReplicas(test.fakes().Observe(test.cluster, nil))
+			replicas, handOver := proxy.Scaler{}.Replicas(test.fakes().Observe(test.cluster, nil))
 			assert.Equal(t, test.want, replicas)
 			assert.Equal(t, test.handOver, handOver)
 		})
@@ -98,7 +98,7 @@ func TestFailedHandOver(t *testing.T) {
 	f := Settled(c)
 	withAutoscaling(c)
 	f.Deployments.SetError(controltest.KeepReplicas, errors.New("etcd is gone"))
-	_, err := proxy.NewManager(f.Controls).Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
+	_, err := proxy.NewMemberManager(f.Controls).Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
 	assert.ErrorContains(t, err, "etcd is gone")
 	assert.NotContains(t, f.Writes(), "apply Deployment demo-proxy")
 }
@@ -135,7 +135,7 @@ func TestShouldHoldTemplate(t *testing.T) {
 			test.change(c)
 			want, err := desired.ProxyDeployment(c, nil, LauncherImage)
 			require.NoError(t, err)
-			hold, err := proxy.ShouldHoldTemplate(f.Observe(c, nil), &want.Spec.Template)
+			hold, err := proxy.Upgrader{}.HoldsTemplate(f.Observe(c, nil), &want.Spec.Template)
 			require.NoError(t, err)
 			assert.Equal(t, test.hold, hold)
 

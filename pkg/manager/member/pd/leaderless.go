@@ -32,11 +32,11 @@ func readyMembers(c *observed.Cluster) []*observed.Member {
 	})
 }
 
-// NextRemediation restarts PDs that have a quorum but no leader, one at a time. A PD that loses its leadership
+// nextRemediation restarts PDs that have a quorum but no leader, one at a time. A PD that loses its leadership
 // while its process survives, for example when it stalls for longer than its lease, never campaigns again. If
 // that happens to all PDs, only a restart helps. PDs that have failed for good do not prevent the restart: it
 // may cost the quorum for a moment, but a quorum without a leader is of no use.
-func NextRemediation(c *observed.Cluster, when *manager.Conditions) *manager.Step {
+func nextRemediation(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 	if c.PD.StatefulSet == nil || c.PDState == nil || !errors.Is(c.PDState.Err, pdapi.ErrNoLeader) {
 		return nil
 	}
@@ -55,13 +55,15 @@ func NextRemediation(c *observed.Cluster, when *manager.Conditions) *manager.Ste
 		return &manager.Step{Member: last,
 			Message: fmt.Sprintf("PD has no leader; waiting until pod %s, which was restarted last, is ready: see kubectl describe pod %s", last.Name, last.Name)}
 	}
-	stableSince, obstacle := c.PDState.FailedSince, ""
+	stableSince := c.PDState.FailedSince
+	var obstacle error
 	var target *observed.Member
 	for _, m := range serving {
-		why := when.Start.WhyNot(c, m)
+		why := when.Start.Check(c, m)
 		obstacle = cmp.Or(why, obstacle)
 		// Pods that started later have had their turn.
-		if !m.ClaimTerminating() && why == "" && (target == nil || observed.StartedAt(m.Pod).Before(observed.StartedAt(target.Pod))) {
+		isOldest := target == nil || observed.StartedAt(m.Pod).Before(observed.StartedAt(target.Pod))
+		if isOldest && !m.ClaimTerminating() && why == nil {
 			target = m
 		}
 		if since := observed.ReadinessChangedAt(m.Pod); since.After(stableSince) {
@@ -70,7 +72,7 @@ func NextRemediation(c *observed.Cluster, when *manager.Conditions) *manager.Ste
 	}
 	step := &manager.Step{}
 	if target == nil {
-		if obstacle == "" {
+		if obstacle == nil {
 			return nil // their claims have been deleted, as the status says
 		}
 		step.Message = "PD has a quorum but no leader, and no PD can be restarted"
@@ -108,8 +110,8 @@ func missingMember(c *observed.Cluster) *observed.Member {
 	return nil
 }
 
-// RunRemediation restarts a PD.
-func RunRemediation(ctx context.Context, t *manager.Turn) error {
+// runRemediation restarts a PD.
+func runRemediation(ctx context.Context, t *manager.Turn) error {
 	if err := checkOthersHealthy(ctx, t, readyMembers(t.Cluster)); err != nil {
 		return fmt.Errorf("restart pod %s: %w", t.Member.Name, err)
 	}

@@ -11,11 +11,28 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
 )
 
-// Stores beyond spec.store.replicas are removed one at a time, the highest ordinal first. Once PD drains a store,
-// its removal finishes before other operations start.
+// Scaler changes the number of stores. Stores are added at once; see Replicas. Stores beyond spec.store.replicas are
+// removed one at a time, the highest ordinal first; see decommission for the steps. The rows RemoveStore and
+// FinishStoreRemoval in pkg/controller/cellcluster/operations.go say when a store may be removed.
+type Scaler struct{ drains *drainObservations }
 
-// NextRemoval begins to remove the highest store.
-func NextRemoval(c *observed.Cluster, when *manager.Conditions) *manager.Step {
+// ScaleIn moves the leaders away from the highest store, and then has PD drain it.
+func (s Scaler) ScaleIn() manager.Procedure {
+	return decommissioning(manager.Scaling, nextRemoval, s.drains)
+}
+
+// FinishScaleIn makes a drained store a tombstone and removes its pod. It also removes a store that is unused.
+func (s Scaler) FinishScaleIn() manager.Procedure {
+	return decommissioning(manager.Scaling, nextRemovalInProgress, s.drains)
+}
+
+// DrainAgain repeats the order to drain a store if PD has forgotten it.
+func (s Scaler) DrainAgain() manager.Procedure {
+	return decommissioning(manager.Scaling, nextRepeatedDrain, s.drains)
+}
+
+// nextRemoval begins to remove the highest store.
+func nextRemoval(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 	last := c.Store.Last()
 	if c.Store.Replicas() <= c.Object.Spec.Store.Replicas || last.BeingReplaced() != 0 || isRemovalUnderWay(c) {
 		return nil
@@ -38,21 +55,24 @@ func excessStores(c *observed.Cluster) []*observed.Member {
 
 // isRemovalUnderWay reports whether the removal of the highest store must finish first.
 func isRemovalUnderWay(c *observed.Cluster) bool {
-	return NextRepeatedDrain(c, &manager.Conditions{}) != nil || NextRemovalInProgress(c, nil) != nil
+	return nextRepeatedDrain(c, &manager.Conditions{}) != nil || nextRemovalInProgress(c, nil) != nil
 }
 
-// NextRepeatedDrain has PD drain a store again. A late heartbeat has changed Down back to Up, but only in the
+// nextRepeatedDrain has PD drain a store again. A late heartbeat has changed Down back to Up, but only in the
 // memory of PD's leader.
-func NextRepeatedDrain(c *observed.Cluster, when *manager.Conditions) *manager.Step {
+func nextRepeatedDrain(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 	last := c.Store.Last()
-	if !last.IsRetired() || last.Store == nil || last.State == observed.Draining || c.StoresUnknown() != "" {
+	if !last.IsRetired() || last.Store == nil || last.State == observed.Draining || !c.AreStoresKnown() {
 		return nil
 	}
-	return removal.storeStep(last, evictLeaders, ": telling PD again to drain it").BlockedBy(when.Start.WhyNot(c, last))
+	step := removal.step(last, evictLeaders, "removing store %d in pod %s: telling PD again to drain it",
+		last.Store.ID, last.Name)
+	step.Begun = true
+	return step.BlockedBy(when.Start.Check(c, last))
 }
 
-// NextRemovalInProgress finishes the removal of a store that PD drains, or of one that is unused.
-func NextRemovalInProgress(c *observed.Cluster, _ *manager.Conditions) *manager.Step {
+// nextRemovalInProgress finishes the removal of a store that PD drains, or of one that is unused.
+func nextRemovalInProgress(c *observed.Cluster, _ *manager.Conditions) *manager.Step {
 	have, want := c.Store.Replicas(), c.Object.Spec.Store.Replicas
 	last := c.Store.Last()
 	switch {
@@ -61,16 +81,16 @@ func NextRemovalInProgress(c *observed.Cluster, _ *manager.Conditions) *manager.
 	case last.State == observed.Draining && !last.IsRetired() && have <= want:
 		return nil // drained by hand, or for a removal that is no longer wanted: it is replaced
 	case last.State == observed.Draining && !last.IsRetired() && last.Claim != nil:
-		return removal.storeStep(last, retireVolume, ": %s", removal.marking)
+		return removal.step(last, retireVolume, removal.marking, last.Store.ID, last.Name)
 	case last.State == observed.Draining:
-		if why := OthersHaveRoom(c, last); have < want && why != "" && c.StoresUnknown() == "" {
+		if why := OthersHaveRoom(c, last); have < want && why != nil && c.AreStoresKnown() {
 			return removal.step(last, keepVolume, "replacing store %d in pod %s instead of removing it, so that stores can be added: %s", last.Store.ID, last.Name, why)
 		}
 		return removal.drainStep(c, last)
-	case last.IsRetired() && c.StoresUnknown() != "":
-		return removal.step(last, "", "waiting to remove pod %s", last.Name).BlockedBy(c.StoresUnknown())
+	case last.IsRetired() && !c.AreStoresKnown():
+		return removal.step(last, "", "waiting to remove pod %s", last.Name).BlockedBy(c.CheckStoresKnown())
 	case last.IsRetired() && last.Store == nil:
-		return removal.step(last, removePod, "removing pod %s, whose store is a tombstone", last.Name)
+		return removal.step(last, RemovePod, "removing pod %s, whose store is a tombstone", last.Name)
 	case last.IsRetired() || have <= want:
 		return nil
 	}
@@ -79,7 +99,7 @@ func NextRemovalInProgress(c *observed.Cluster, _ *manager.Conditions) *manager.
 	case why == "":
 		return nil
 	case last.Claim == nil:
-		return removal.step(last, removePod, "removing %s: removing pod %s, %s", storesToRemove(c), last.Name, why)
+		return removal.step(last, RemovePod, "removing %s: removing pod %s, %s", storesToRemove(c), last.Name, why)
 	}
 	return removal.step(last, retireVolume, "removing %s: retiring the volume of pod %s, %s", storesToRemove(c), last.Name, why)
 }
@@ -88,15 +108,16 @@ func NextRemovalInProgress(c *observed.Cluster, _ *manager.Conditions) *manager.
 // data that counts, and it does not work. It returns "" if that is not certain. Requiring full health would
 // deadlock, since a broken store itself makes the cluster unhealthy.
 func unusedReason(c *observed.Cluster, last *observed.Member) string {
-	if c.StoresUnknown() != "" || !areWantedStoresServing(c) {
+	if !c.AreStoresKnown() || !areWantedStoresServing(c) {
 		return "" // it may be a spare that is still needed
 	}
+	isStuck := last.Pod != nil && !observed.IsPodReady(last.Pod) && last.Pod.DeletionTimestamp == nil
 	switch {
 	case last.State == observed.Tombstone:
 		return fmt.Sprintf("since store %d is a tombstone", last.LastTombstone)
 	case last.State == observed.NotReporting && isPastFailoverPeriod(c, last) && IsDrainedWithoutReport(c, last):
 		return fmt.Sprintf("since store %d is lost, and PD has moved its replicas to other stores", last.Store.ID)
-	case last.State == observed.Unregistered && last.Pod != nil && !observed.IsPodReady(last.Pod) && last.Pod.DeletionTimestamp == nil:
+	case last.State == observed.Unregistered && isStuck:
 		return "since no store has ever started in it"
 	}
 	return ""

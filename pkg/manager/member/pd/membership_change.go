@@ -27,11 +27,14 @@ import (
 //  1. The StatefulSet creates the pod. Its launcher waits until PD lists the member.
 //  2. PD adds the member, and the launcher starts it.
 const (
-	removePod    manager.Action = "RemovePod"
-	deleteVolume manager.Action = "DeleteVolumeClaim"
-	removeMember manager.Action = "RemoveMember"
-	addPod       manager.Action = "AddPod"
-	addMember    manager.Action = "AddMember"
+	removePod manager.Action = "RemovePod"
+	addPod    manager.Action = "AddPod"
+	// DeleteVolume deletes the PVC and the pod of a PD.
+	DeleteVolume manager.Action = "DeleteVolumeClaim"
+	// RemoveMember removes a PD that has stopped from etcd's members.
+	RemoveMember manager.Action = "RemoveMember"
+	// AddMember adds a PD whose launcher waits to etcd's members.
+	AddMember manager.Action = "AddMember"
 )
 
 const (
@@ -53,21 +56,21 @@ func nextStep(c *observed.Cluster, m *observed.Member) *manager.Step {
 		return nil // at most its volume is left
 	case podRemoved && m.Claim != nil && !m.ClaimTerminating() && (want > have || hasLostQuorum(c)):
 		return newStep(m, addPod, "starting PD %s again, which is still a member", m.Name)
-	case c.PDUnavailable() != "":
+	case !c.IsPDAvailable():
 		return nil // the membership cannot change
 	case podRemoved && m.Pod != nil:
 		return newStep(m, "", "removing PD %s: waiting until its pod has ended", m.Name)
 	case podRemoved || hasLostVolume(c, m):
-		return newStep(m, removeMember, "removing PD %s, which has stopped, from the members", m.Name)
+		return newStep(m, RemoveMember, "removing PD %s, which has stopped, from the members", m.Name)
 	case m.State != observed.Joined && m.Ordinal == have-1 && want < have:
 		return newStep(m, removePod, "removing pod %s, whose PD has not joined and is no longer wanted", m.Name)
-	case needsNewVolume(c, m) && ReplacementObstacle(c, m) == "":
+	case needsNewVolume(c, m) && Replaceable(c, m) == nil:
 		return replacementStep(c, m)
 	case m.PD == nil:
-		if why := notReadyToJoin(c, m); why != "" {
+		if why := ReadyToJoin(c, m); why != nil {
 			return newStep(m, "", "waiting to add PD %s", m.Name).BlockedBy(why)
 		}
-		return newStep(m, addMember, "adding PD %s to the members", m.Name)
+		return newStep(m, AddMember, "adding PD %s to the members", m.Name)
 	case m.State == observed.Joining:
 		return newStep(m, "", "adding PD %s: waiting until it has joined", m.Name)
 	}
@@ -78,43 +81,31 @@ func newStep(m *observed.Member, action manager.Action, format string, args ...a
 	return &manager.Step{Member: m, Action: action, Message: fmt.Sprintf(format, args...)}
 }
 
-// wantedReplicas returns how many PDs there should be. PD does not shrink to a single member: once one of two members
-// has stopped, the other has no quorum to remove it. Then up to three stay.
-func wantedReplicas(c *observed.Cluster) int32 {
-	want := c.Object.Spec.PD.Replicas
-	if want > 1 || c.PDState == nil || len(c.PDState.Members) < 2 {
-		return want
-	}
-	return min(minFaultTolerant, c.PD.Replicas())
-}
-
 // hasLostQuorum reports whether PD has been unavailable for longer than an election takes. A PD that was about to be
 // removed may then bring back the quorum.
 func hasLostQuorum(c *observed.Cluster) bool {
 	return c.PDState.Err != nil && c.Now.Sub(c.PDState.FailedSince) > electionTimeout(c)
 }
 
-// notReadyToJoin returns why a PD cannot be added yet, or "".
-func notReadyToJoin(c *observed.Cluster, m *observed.Member) string {
+// ReadyToJoin requires that the pod of a new PD has been running for a while, and that all other PDs are healthy.
+func ReadyToJoin(c *observed.Cluster, m *observed.Member) error {
 	if m.Pod == nil || m.Pod.DeletionTimestamp != nil || observed.StartedAt(m.Pod).IsZero() ||
 		c.Now.Sub(observed.StartedAt(m.Pod)) < minUptime {
-		return fmt.Sprintf("its pod has not been running for %s yet", minUptime)
+		return fmt.Errorf("its pod has not been running for %s yet", minUptime)
 	}
-	return othersUnhealthy(c, m)
+	return othersHealthy(c, m)
+}
+
+// OthersRemain requires that a PD is not the last member.
+func OthersRemain(c *observed.Cluster, _ *observed.Member) error {
+	if len(c.PDState.Members) == 1 {
+		return errors.New("it is the last member")
+	}
+	return nil
 }
 
 func areMembersKnown(c *observed.Cluster) bool {
 	return c.PD.StatefulSet != nil && c.PDState != nil && len(c.PDState.Members) > 0
-}
-
-// NextReplacement continues the replacement of a PD, or begins to replace a PD that has lost its data.
-func NextReplacement(c *observed.Cluster, _ *manager.Conditions) *manager.Step {
-	return nextUrgentStep(c, true)
-}
-
-// NextChangeInProgress finishes any other change of PD's membership that has begun.
-func NextChangeInProgress(c *observed.Cluster, _ *manager.Conditions) *manager.Step {
-	return nextUrgentStep(c, false)
 }
 
 // nextUrgentStep returns the first step of any PD that acts, or else the first that waits. It returns nil if that
@@ -130,49 +121,20 @@ func nextUrgentStep(c *observed.Cluster, replacing bool) *manager.Step {
 		}
 	}
 	recorded := desired.PDReplacementFrom(c.StartConfigMap)
-	isReplacement := next != nil && (next.Action == deleteVolume || recorded != nil && recorded.Pod == next.Target())
+	isReplacement := next != nil && (next.Action == DeleteVolume || recorded != nil && recorded.Pod == next.Target())
 	if isReplacement != replacing {
 		return nil
 	}
 	return next
 }
 
-// NextAddition begins to add a PD if the spec asks for more.
-func NextAddition(c *observed.Cluster, when *manager.Conditions) *manager.Step {
-	if wantedReplicas(c) < c.PD.Replicas() {
-		return nil
-	}
-	return nextChange(c, when)
+// changing returns the procedure that carries out the steps that next picks.
+func changing(kind manager.Kind, next func(*observed.Cluster, *manager.Conditions) *manager.Step) manager.Procedure {
+	return manager.Procedure{Kind: kind, Next: next, Run: runChange}
 }
 
-// NextRemoval begins to remove a PD if the spec asks for fewer.
-func NextRemoval(c *observed.Cluster, when *manager.Conditions) *manager.Step {
-	if wantedReplicas(c) > c.PD.Replicas() {
-		return nil
-	}
-	return nextChange(c, when)
-}
-
-func nextChange(c *observed.Cluster, when *manager.Conditions) *manager.Step {
-	have, want := c.PD.Replicas(), wantedReplicas(c)
-	if !areMembersKnown(c) || have == want {
-		return nil
-	}
-	last, next, why := c.PD.Last(), c.PD.Next(), when.Start.WhyNot(c, nil)
-	if why == "" && want > have && (next.IsRetired() || next.ClaimTerminating()) {
-		why = fmt.Sprintf("volume claim %s of a removed PD must be deleted first", next.Claim.Name)
-	}
-	switch {
-	case why != "":
-		return newStep(nil, "", "waiting to change the number of PDs from %d to %d", have, want).BlockedBy(why)
-	case want < have:
-		return newStep(last, removePod, "changing the number of PDs from %d to %d: removing pod %s", have, want, last.Name)
-	}
-	return newStep(next, addPod, "changing the number of PDs from %d to %d: adding pod %s", have, want, next.Name)
-}
-
-// RunChange carries out a step of any change of PD's membership.
-func RunChange(ctx context.Context, t *manager.Turn) error {
+// runChange carries out a step of any change of PD's membership.
+func runChange(ctx context.Context, t *manager.Turn) error {
 	c, m := t.Cluster, t.Member
 	switch t.Action {
 	case removePod:
@@ -181,10 +143,10 @@ func RunChange(ctx context.Context, t *manager.Turn) error {
 				return fmt.Errorf("remove pod %s: %w", m.Name, err)
 			}
 		}
-		return resize(ctx, t, m.Ordinal, "Removed pod %s; %d PDs remain")
-	case deleteVolume:
+		return t.Resize(ctx, &c.PD, m.Ordinal, fmt.Sprintf("Removed pod %s; %d PDs remain", m.Name, m.Ordinal))
+	case DeleteVolume:
 		return deleteVolumeAndPod(ctx, t)
-	case removeMember:
+	case RemoveMember:
 		return removeStoppedMember(ctx, t)
 	case addPod:
 		if m.IsRetired() {
@@ -192,32 +154,17 @@ func RunChange(ctx context.Context, t *manager.Turn) error {
 				return err
 			}
 		}
-		return resize(ctx, t, c.PD.Replicas()+1, "Added pod %s; there are %d PDs now")
-	case addMember:
+		replicas := c.PD.Replicas() + 1
+		return t.Resize(ctx, &c.PD, replicas, fmt.Sprintf("Added pod %s; there are %d PDs now", m.Name, replicas))
+	case AddMember:
 		return addWaitingMember(ctx, t)
 	}
-	return nil
-}
-
-// resize changes the number of pods, and records an event about it.
-func resize(ctx context.Context, t *manager.Turn, replicas int32, event string) error {
-	want, err := desired.PDStatefulSet(t.Cluster.Object, replicas, t.Cluster.LauncherImage)
-	if err != nil {
-		return err
-	}
-	if err := manager.ApplyStatefulSet(ctx, t.Cluster, &t.Cluster.PD, want, t.Controls); err != nil {
-		return err
-	}
-	t.RecordEvent(event, t.Member.Name, replicas)
 	return nil
 }
 
 // removeStoppedMember removes a member whose process has ended for good.
 func removeStoppedMember(ctx context.Context, t *manager.Turn) error {
 	m := t.Member
-	if len(t.Cluster.PDState.Members) == 1 {
-		return fmt.Errorf("remove PD %s: it is the last member", m.Name)
-	}
 	if ended, err := hasEndedForGood(ctx, t); err != nil || !ended {
 		t.RetryAfter(time.Second)
 		return err

@@ -1,7 +1,8 @@
 // Copyright 2026 The Cell Operator Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package proxy manages a cluster's proxies: their Service, Deployment and autoscaler.
+// Package proxy is the member manager of the proxies. Proxies hold no data, so their Deployment replaces them, and they
+// need neither a Failover nor a place in the table of operations.
 package proxy
 
 import (
@@ -9,9 +10,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
@@ -22,18 +21,23 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
 )
 
-// Manager manages the proxies.
-type Manager struct {
+// MemberManager applies the Service, the PDB and the Deployment of the proxies.
+type MemberManager struct {
+	Scaler   Scaler
+	Upgrader Upgrader
+
 	controls *control.Controls
 }
 
-var _ manager.Manager = (*Manager)(nil)
+var _ manager.Manager = (*MemberManager)(nil)
 
-// NewManager returns a Manager.
-func NewManager(controls *control.Controls) *Manager { return &Manager{controls: controls} }
+// NewMemberManager returns a MemberManager.
+func NewMemberManager(controls *control.Controls) *MemberManager {
+	return &MemberManager{Scaler: Scaler{controls}, controls: controls}
+}
 
 // Sync implements manager.Manager.
-func (m *Manager) Sync(ctx context.Context, c *observed.Cluster) (manager.Result, error) {
+func (m *MemberManager) Sync(ctx context.Context, c *observed.Cluster) (manager.Result, error) {
 	var r manager.Result
 	start, wait := CanStart(c)
 	if !start {
@@ -41,7 +45,7 @@ func (m *Manager) Sync(ctx context.Context, c *observed.Cluster) (manager.Result
 	}
 	errs := []error{manager.ApplyServicesAndBudgets(ctx, c, naming.Proxy, m.controls)}
 	if start {
-		errs = append(errs, m.applyDeployment(ctx, c, &r), m.reconcileAutoscaler(ctx, c))
+		errs = append(errs, m.applyDeployment(ctx, c, &r), m.Scaler.SyncAutoscaler(ctx, c))
 		reportPods(&r, c)
 	}
 	err := errors.Join(errs...)
@@ -50,7 +54,7 @@ func (m *Manager) Sync(ctx context.Context, c *observed.Cluster) (manager.Result
 }
 
 // Problems implements manager.Manager.
-func (m *Manager) Problems(c *observed.Cluster) manager.Result {
+func (m *MemberManager) Problems(c *observed.Cluster) manager.Result {
 	var r manager.Result
 	reportPods(&r, c)
 	return manager.ProblemsOnly(r)
@@ -75,7 +79,7 @@ func CanStart(c *observed.Cluster) (bool, manager.Cause) {
 	switch {
 	case c.Proxy.Deployment != nil && !c.Proxy.IsSuspended():
 		return true, manager.Cause{}
-	case !c.IsBootstrapped() || c.StoresUnknown() != "":
+	case !c.IsBootstrapped() || !c.AreStoresKnown():
 		return false, manager.Cause{Reason: v1alpha1.ReasonWaitingForStores, Message: "waiting to start proxies: PD or the first store is not available yet"}
 	case len(c.UpStores()) < replicas:
 		return false, manager.Cause{Reason: v1alpha1.ReasonWaitingForStores,
@@ -95,8 +99,8 @@ func countStoreVolumes(s *observed.MemberSet) int {
 	return n
 }
 
-func (m *Manager) applyDeployment(ctx context.Context, c *observed.Cluster, r *manager.Result) error {
-	replicas, handOver := DecideReplicas(c)
+func (m *MemberManager) applyDeployment(ctx context.Context, c *observed.Cluster, r *manager.Result) error {
+	replicas, handOver := m.Scaler.Replicas(c)
 	want, err := desired.ProxyDeployment(c.Object, replicas, c.LauncherImage)
 	if err != nil {
 		return err
@@ -104,13 +108,13 @@ func (m *Manager) applyDeployment(ctx context.Context, c *observed.Cluster, r *m
 	live := c.Proxy.Deployment
 	if live != nil && !c.Proxy.IsSuspended() {
 		manager.KeepWorkingLauncher(&want.Spec.Template, &live.Spec.Template, c.Proxy.Pods)
-		hold, err := ShouldHoldTemplate(c, &want.Spec.Template)
+		hold, err := m.Upgrader.HoldsTemplate(c, &want.Spec.Template)
 		if err != nil {
 			return err
 		}
 		if hold {
 			want.Spec.Template = *live.Spec.Template.DeepCopy()
-			if manager.UpdatesHeld(c) != "" {
+			if manager.AreUpdatesHeld(c) {
 				r.Held = append(r.Held, "replace the proxies with new ones")
 			}
 		}
@@ -135,36 +139,4 @@ func (m *Manager) applyDeployment(ctx context.Context, c *observed.Cluster, r *m
 		m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonScaling, "Scaled proxies from %d to %d", *have, *next)
 	}
 	return nil
-}
-
-// ShouldHoldTemplate reports whether proxies keep their current template for now. Proxies are upgraded after
-// PDs and stores, and only when spec.updatePolicy allows it. If a proxy is broken, they do not wait, since the
-// new spec may repair it. But a spec that is held back replaces no proxy that works.
-func ShouldHoldTemplate(c *observed.Cluster, want *corev1.PodTemplateSpec) (bool, error) {
-	if desired.RestartHash(want.Annotations) == desired.RestartHash(c.Proxy.Deployment.Spec.Template.Annotations) {
-		return false, nil
-	}
-	broken := slices.ContainsFunc(c.Proxy.Pods, func(p *corev1.Pod) bool { return manager.MayNeedNewSpec(c, p) })
-	switch {
-	case manager.UpdatesHeld(c) != "":
-		return !broken || c.Proxy.ReadyReplicas() > 0, nil
-	case broken:
-		return false, nil
-	}
-	// The templates of PDs and stores may be about to change as well.
-	pd, err := desired.PDStatefulSet(c.Object, c.PD.Replicas(), c.LauncherImage)
-	if err != nil {
-		return false, err
-	}
-	store, err := desired.StoreStatefulSet(c.Object, c.Store.Replicas(), c.LauncherImage)
-	if err != nil {
-		return false, err
-	}
-	return hasOutdatedPods(&c.PD, pd) || hasOutdatedPods(&c.Store, store), nil
-}
-
-// hasOutdatedPods reports whether any pod of a set does not run the wanted spec.
-func hasOutdatedPods(s *observed.MemberSet, want *appsv1.StatefulSet) bool {
-	hash := desired.RestartHash(want.Spec.Template.Annotations)
-	return slices.ContainsFunc(s.Pods(), func(p *corev1.Pod) bool { return desired.RestartHash(p.Annotations) != hash })
 }

@@ -26,7 +26,7 @@ import (
 func syncOnce(t *testing.T, f *FakeDependencies, c *v1alpha1.CellCluster, state *pdstate.Snapshot) manager.Result {
 	t.Helper()
 	f.Reset()
-	r, err := store.NewManager(f.Controls).Sync(t.Context(), f.Observe(c, state))
+	r, err := store.NewMemberManager(f.Controls).Sync(t.Context(), f.Observe(c, state))
 	require.NoError(t, err)
 	return r
 }
@@ -122,7 +122,7 @@ func TestAnnotateLocations(t *testing.T) {
 			f.Add(Pod(c, naming.Store, i, scheduled))
 		}
 		f.Pods.SetError(controltest.Patch, errors.New("refused"))
-		_, err := store.NewManager(f.Controls).Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
+		_, err := store.NewMemberManager(f.Controls).Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
 		assert.ErrorContains(t, err, "refused")
 		assert.Equal(t, 2, f.Pods.Count(controltest.Patch))
 	})
@@ -187,7 +187,7 @@ func TestProblemsAreReported(t *testing.T) {
 
 	f = NewFakeDependencies()
 	f.Services.SetError(controltest.Apply, &control.ConflictError{Kind: "Service", Name: "demo-store-peer", Cause: "it has no owner"})
-	r, err := store.NewManager(f.Controls).Sync(t.Context(), f.Observe(c, nil))
+	r, err := store.NewMemberManager(f.Controls).Sync(t.Context(), f.Observe(c, nil))
 	require.Error(t, err)
 	assert.Equal(t, v1alpha1.ReasonNameConflict, r.Problems[0].Reason)
 	assert.Equal(t, []string{"apply PodDisruptionBudget demo-store", "apply PodDisruptionBudget demo-store-evictable", "apply StatefulSet demo-store"}, f.Writes(), "the rest goes on")

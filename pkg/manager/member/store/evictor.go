@@ -18,10 +18,26 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
 )
 
-// The leaders move away from cordoned nodes before a store there may be evicted. The stores' disruption budget normally
+// Evictor lets node drains go on. The leaders move away from cordoned nodes before a store there may be evicted. The stores' disruption budget normally
 // allows no eviction. Once the leaders have moved, all stores are labelled, and a second budget allows the eviction of
 // any one of them: see desired.PodDisruptionBudgets. `kubectl drain` retries until then. If PD has moved a leader back by
 // the time of the eviction, the launcher moves it away again: see package handover.
+type Evictor struct{}
+
+// AllowEviction moves the leaders away from cordoned nodes, and then opens the stores' PDB.
+func (Evictor) AllowEviction() manager.Procedure {
+	return manager.Procedure{Kind: manager.NodeDrain, Next: nextEviction, Prepare: prepareEviction, Run: runEviction}
+}
+
+// RevokeEviction closes the stores' PDB as soon as an eviction would not be harmless.
+func (Evictor) RevokeEviction(harmless manager.Checks) manager.Procedure {
+	return manager.Procedure{
+		Kind:      manager.NodeDrain,
+		Next:      func(c *observed.Cluster, _ *manager.Conditions) *manager.Step { return nextRevocation(c, harmless) },
+		Run:       func(ctx context.Context, t *manager.Turn) error { return setEvictableLabel(ctx, t, nil) },
+		Immediate: true,
+	}
+}
 
 const (
 	revokeEviction        manager.Action = "Hold"
@@ -29,8 +45,8 @@ const (
 	evictablePollInterval                = 2 * time.Second // between two checks of a store that may be evicted
 )
 
-// NextEviction prepares the eviction of a store.
-func NextEviction(c *observed.Cluster, when *manager.Conditions) *manager.Step {
+// nextEviction prepares the eviction of a store.
+func nextEviction(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 	if c.Store.StatefulSet == nil {
 		return nil
 	}
@@ -41,16 +57,16 @@ func NextEviction(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 	node := m.Pod.Spec.NodeName
 	step := &manager.Step{Member: m, Action: allowEviction, Purpose: naming.PurposeNodeDrain,
 		Message: fmt.Sprintf("node %s is cordoned: moving the leaders away from pod %s", node, m.Name)}
-	why := when.Always.WhyNot(c, m)
+	why := when.Always.Check(c, m)
 	switch {
-	case !observed.IsPodReady(m.Pod) && (why != "" || isEvictionAllowed(c)):
+	case !observed.IsPodReady(m.Pod) && (why != nil || isEvictionAllowed(c)):
 		return nil // the pod's problem is reported elsewhere, and there is nothing left to do here
-	case why != "" && isPDUpgradeDue(c):
+	case why != nil && isPDUpgradeDue(c):
 		return nil
-	case why != "":
+	case why != nil:
 		step.Action, step.Message = "", fmt.Sprintf("node %s is cordoned; waiting to allow the eviction of pod %s", node, m.Name)
 		return step.BlockedBy(why)
-	case evictingLeadersSince(m.Pod, naming.PurposeNodeDrain).IsZero():
+	case !isMarkedForNodeDrain(m):
 		step.Action = markPod
 	case isEvictionAllowed(c):
 		step.Message = fmt.Sprintf("node %s is cordoned: pod %s may be evicted; keeping leaders away from it", node, m.Name)
@@ -61,11 +77,11 @@ func NextEviction(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 // isPDUpgradeDue reports whether PDs are about to restart with a new spec. The new spec may be what makes the
 // cells healthy, by fewer replicas or a higher storageThreshold.
 func isPDUpgradeDue(c *observed.Cluster) bool {
-	return manager.UpdatesHeld(c) == "" && len(manager.RestartablePods(c, &c.PD)) > 0 && c.UnhealthyForPDRestart() == ""
+	return !manager.AreUpdatesHeld(c) && len(manager.RestartablePods(c, &c.PD)) > 0 && c.CheckHealthForPDRestart() == nil
 }
 
-// NextRevocation stops allowing evictions as soon as they would do harm.
-func NextRevocation(c *observed.Cluster, when *manager.Conditions) *manager.Step {
+// nextRevocation stops allowing evictions as soon as they would do harm.
+func nextRevocation(c *observed.Cluster, harmless manager.Checks) *manager.Step {
 	members := c.Store.WithPods()
 	labelled := slices.IndexFunc(members, func(m *observed.Member) bool {
 		return observed.HasEvictableLabel(m.Pod) && m.Pod.DeletionTimestamp == nil
@@ -74,14 +90,14 @@ func NextRevocation(c *observed.Cluster, when *manager.Conditions) *manager.Step
 		return nil
 	}
 	target := podToEvict(c)
-	why := when.Always.WhyNot(c, target)
-	if why == "" && evictingLeadersSince(target.Pod, naming.PurposeNodeDrain).IsZero() {
-		why = fmt.Sprintf("node %s is also cordoned, and pod %s there may still lead cells", target.Pod.Spec.NodeName, target.Name)
+	why := harmless.Check(c, target)
+	if why == nil && !isMarkedForNodeDrain(target) {
+		why = fmt.Errorf("node %s is also cordoned, and pod %s there may still lead cells", target.Pod.Spec.NodeName, target.Name)
 	}
-	if why == "" {
+	if why == nil {
 		return nil
 	}
-	return &manager.Step{Member: members[labelled], Action: revokeEviction, Message: "stores may no longer be evicted: " + why}
+	return &manager.Step{Member: members[labelled], Action: revokeEviction, Message: "stores may no longer be evicted: " + why.Error()}
 }
 
 // isEvictionAllowed reports whether Kubernetes evicts a store on request.
@@ -101,18 +117,23 @@ func podToEvict(c *observed.Cluster) *observed.Member {
 		case !c.IsOnCordonedNode(m.Pod) || mustWaitTurn(c, m):
 		case observed.IsPodBroken(m.Pod, c.Now):
 			return m
-		case observed.IsPodReady(m.Pod) && (target == nil || !evictingLeadersSince(target.Pod, naming.PurposeNodeDrain).IsZero() && evictingLeadersSince(m.Pod, naming.PurposeNodeDrain).IsZero()):
+		case observed.IsPodReady(m.Pod) && (target == nil || isMarkedForNodeDrain(target) && !isMarkedForNodeDrain(m)):
 			target = m
 		}
 	}
 	return target
 }
 
+// isMarkedForNodeDrain reports whether the leaders have begun to leave a store because its node is cordoned.
+func isMarkedForNodeDrain(m *observed.Member) bool {
+	return !evictingLeadersSince(m.Pod, naming.PurposeNodeDrain).IsZero()
+}
+
 // isPDReplacementRequested reports whether a user has requested the replacement of a PD that can be replaced.
 // That replacement waits as long as a store may be evicted.
 func isPDReplacementRequested(c *observed.Cluster) bool {
-	return c.PDUnavailable() == "" && slices.ContainsFunc(c.PD.WithPods(), func(m *observed.Member) bool {
-		return m.IsReplacementRequested() && pd.ReplacementObstacle(c, m) == ""
+	return c.IsPDAvailable() && slices.ContainsFunc(c.PD.WithPods(), func(m *observed.Member) bool {
+		return m.IsReplacementRequested() && pd.Replaceable(c, m) == nil
 	})
 }
 
@@ -141,8 +162,10 @@ func hasOtherWork(c *observed.Cluster) bool {
 	if storeToReplace(c) != nil || isPDReplacementRequested(c) || c.PD.Replicas() < c.Object.Spec.PD.Replicas {
 		return true
 	}
-	return manager.UpdatesHeld(c) == "" && (len(manager.RestartablePods(c, &c.PD)) > 0 || len(manager.RestartablePods(c, &c.Store)) > 0 ||
-		c.PD.Replicas() != c.Object.Spec.PD.Replicas || c.Store.Replicas() != c.Object.Spec.Store.Replicas)
+	spec := &c.Object.Spec
+	restarts := len(manager.RestartablePods(c, &c.PD))+len(manager.RestartablePods(c, &c.Store)) > 0
+	scales := c.PD.Replicas() != spec.PD.Replicas || c.Store.Replicas() != spec.Store.Replicas
+	return (restarts || scales) && !manager.AreUpdatesHeld(c)
 }
 
 // lastNodeDrainStart returns when the last pod on a cordoned node was marked; zero if none is. All pods take turns by
@@ -157,27 +180,24 @@ func lastNodeDrainStart(c *observed.Cluster) time.Time {
 	return last
 }
 
-// RunEviction carries out a step of an eviction, or revokes the permission.
-func RunEviction(ctx context.Context, t *manager.Turn) error {
-	switch t.Action {
-	case revokeEviction:
-		return setEvictableLabel(ctx, t, nil)
-	case markPod:
-		return markLeaderEviction(ctx, t)
+// prepareEviction moves the leaders away from cordoned nodes, and keeps them away.
+func prepareEviction(ctx context.Context, t *manager.Turn) (ready bool, err error) {
+	if t.Action == markPod {
+		return false, markLeaderEviction(ctx, t)
 	}
-	leaving := storesOnCordonedNodes(t.Cluster)
-	if _, err := transferLeaders(ctx, t, leaving...); err != nil {
-		return fmt.Errorf("move the leaders away from cordoned nodes: %w", err)
+	if err := transferLeaders(ctx, t, storesOnCordonedNodes(t.Cluster)...); err != nil {
+		return false, fmt.Errorf("move the leaders away from cordoned nodes: %w", err)
 	}
 	if isEvictionAllowed(t.Cluster) {
 		t.RetryAfter(evictablePollInterval)
-		return nil
+		return false, nil
 	}
-	if t.CannotCommit() != "" {
-		t.RetryAfter(leaderPollInterval)
-		return nil
-	}
-	pod := t.Member.Pod
+	return true, nil
+}
+
+// runEviction lets Kubernetes evict a store.
+func runEviction(ctx context.Context, t *manager.Turn) error {
+	pod, leaving := t.Member.Pod, storesOnCordonedNodes(t.Cluster)
 	if observed.IsPodReady(pod) { // PD gives no leaders to a store that is not ready
 		if ok, err := blockTransfersAndRecheck(ctx, t, leaving...); err != nil || !ok {
 			t.RetryAfter(slotRetryInterval)

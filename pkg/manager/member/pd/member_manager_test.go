@@ -26,11 +26,11 @@ import (
 type fixture struct {
 	*FakeDependencies
 	pd      *pdsim.PD
-	manager *pd.Manager
+	manager *pd.MemberManager
 }
 
 func newFixture(f *FakeDependencies) *fixture {
-	return &fixture{f, NewPD(Cluster("demo")), pd.NewManager(f.Controls)}
+	return &fixture{f, NewPD(Cluster("demo")), pd.NewMemberManager(f.Controls)}
 }
 
 func (r *fixture) sync(t *testing.T, c *v1alpha1.CellCluster, state *pdstate.Snapshot) manager.Result {

@@ -28,7 +28,7 @@ import (
 func syncOnce(t *testing.T, f *FakeDependencies, c *v1alpha1.CellCluster, state *pdstate.Snapshot) manager.Result {
 	t.Helper()
 	f.Reset()
-	r, err := proxy.NewManager(f.Controls).Sync(t.Context(), f.Observe(c, state))
+	r, err := proxy.NewMemberManager(f.Controls).Sync(t.Context(), f.Observe(c, state))
 	require.NoError(t, err)
 	return r
 }
@@ -194,11 +194,11 @@ func TestNewLauncherRestartsNothing(t *testing.T) {
 	f := Settled(c)
 	v := f.Observe(c, PDState(c, Stores(3)))
 	v.LauncherImage = "launcher:new"
-	_, err := proxy.NewManager(f.Controls).Sync(t.Context(), v)
+	_, err := proxy.NewMemberManager(f.Controls).Sync(t.Context(), v)
 	require.NoError(t, err)
 	assert.Empty(t, f.Writes())
 	v.Object.Spec.Proxy.Image = "proxy:2"
-	_, err = proxy.NewManager(f.Controls).Sync(t.Context(), v)
+	_, err = proxy.NewMemberManager(f.Controls).Sync(t.Context(), v)
 	require.NoError(t, err)
 	assert.Equal(t, []string{"apply Deployment demo-proxy"}, f.Writes())
 	assert.Equal(t, "launcher:new", desired.LauncherImage(&f.Deployments.Get("ns", "demo-proxy").Spec.Template))
@@ -210,7 +210,7 @@ func TestReportProblems(t *testing.T) {
 		f := Settled(c)
 		f.Deployments.Remove(f.Deployments.Get("ns", "demo-proxy"))
 		f.Deployments.SetError(controltest.Apply, &control.ConflictError{Kind: "Deployment", Name: "demo-proxy", Cause: "it has no owner"})
-		r, err := proxy.NewManager(f.Controls).Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
+		r, err := proxy.NewMemberManager(f.Controls).Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
 		require.Error(t, err)
 		require.Len(t, r.Problems, 1)
 		assert.Equal(t, v1alpha1.ReasonNameConflict, r.Problems[0].Reason)
@@ -226,7 +226,7 @@ func TestReportProblems(t *testing.T) {
 	t.Run("a Service that cannot be written keeps nothing else from being written", func(t *testing.T) {
 		f := NewFakeDependencies()
 		f.Services.SetError(controltest.Apply, errors.New("refused"))
-		_, err := proxy.NewManager(f.Controls).Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
+		_, err := proxy.NewMemberManager(f.Controls).Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
 		require.Error(t, err)
 		assert.Equal(t, []string{"apply PodDisruptionBudget demo-proxy", "apply Deployment demo-proxy"}, f.Writes())
 	})

@@ -7,20 +7,35 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/deepfabric/elasticell-operator/pkg/control"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
 )
 
 const restart manager.Action = "Restart"
 
-// NextUpgrade restarts PDs with a new spec, one at a time. The leader restarts last: every change of the leader
+// Upgrader restarts the PDs with a new spec.
+type Upgrader struct{ controls *control.Controls }
+
+// Upgrade restarts one PD at a time, and the leader last.
+func (Upgrader) Upgrade() manager.Procedure {
+	return manager.Procedure{Kind: manager.RollingUpdate, Next: nextUpgrade, Run: runUpgrade}
+}
+
+// Repair restarts a broken pod with a corrected spec, whatever the health of the cluster.
+func (u Upgrader) Repair(ctx context.Context, c *observed.Cluster, r *manager.Result) error {
+	return manager.RepairBrokenPods(ctx, c, &c.PD, u.controls, r)
+}
+
+// nextUpgrade restarts PDs with a new spec, one at a time. The leader restarts last: every change of the leader
 // costs about 7 s without PD.
-func NextUpgrade(c *observed.Cluster, when *manager.Conditions) *manager.Step {
+func nextUpgrade(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 	outdated := manager.OutdatedPods(&c.PD)
 	if len(outdated) == 0 {
 		return nil
 	}
-	if c.PDState != nil && len(c.PDState.Members) < minFaultTolerant && c.Object.Spec.PD.Replicas > c.PD.Replicas() && len(manager.RestartablePods(c, &c.PD)) == 0 {
+	tooFew := c.PDState != nil && len(c.PDState.Members) < minFaultTolerant
+	if tooFew && c.Object.Spec.PD.Replicas > c.PD.Replicas() && len(manager.RestartablePods(c, &c.PD)) == 0 {
 		return nil // these PDs can only restart once there are more
 	}
 	leader := c.PDLeaderPod()
@@ -31,7 +46,7 @@ func NextUpgrade(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 		}
 	}
 	step := &manager.Step{Member: target}
-	if why := when.Start.WhyNot(c, target); why != "" {
+	if why := when.Start.Check(c, target); why != nil {
 		step.Message = fmt.Sprintf("%s; waiting to restart pod %s", manager.UpgradeProgress(&c.PD), target.Name)
 		return step.BlockedBy(why)
 	}
@@ -40,8 +55,8 @@ func NextUpgrade(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 	return step
 }
 
-// RunUpgrade restarts a PD.
-func RunUpgrade(ctx context.Context, t *manager.Turn) error {
+// runUpgrade restarts a PD.
+func runUpgrade(ctx context.Context, t *manager.Turn) error {
 	if err := checkOthersHealthy(ctx, t, t.Cluster.PD.WithPods()); err != nil {
 		return fmt.Errorf("restart pod %s: %w", t.Member.Name, err)
 	}

@@ -19,6 +19,8 @@ import (
 	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
+	"github.com/deepfabric/elasticell-operator/pkg/manager/member/pd"
+	"github.com/deepfabric/elasticell-operator/pkg/manager/member/store"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
@@ -144,7 +146,7 @@ func (r *fixture) deps() *manager.Deps {
 
 // operation returns an operation from the table.
 func operation(name string) *manager.Operation {
-	table := cellcluster.Operations()
+	table := cellcluster.Operations(pd.NewMemberManager(nil), store.NewMemberManager(nil))
 	return &table[slices.IndexFunc(table, func(o manager.Operation) bool { return o.Name == name })]
 }
 

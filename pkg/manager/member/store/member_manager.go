@@ -1,7 +1,8 @@
 // Copyright 2026 The Cell Operator Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package store manages the stores of a cluster.
+// Package store is the member manager of the stores. Its Scaler, Upgrader, Failover and Evictor offer procedures, and
+// the table in pkg/controller/cellcluster/operations.go says when they may go on.
 //
 // A store may be removed only once it is a tombstone, which PD never uses again. A store that reports to PD
 // becomes a tombstone in three steps. First, the cluster must be healthy, and the other stores must be able
@@ -32,20 +33,33 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
 )
 
-// Manager applies the Services, disruption budgets and StatefulSet of the stores.
-type Manager struct {
+// MemberManager applies the Services, PDBs and StatefulSet of the stores.
+type MemberManager struct {
+	Scaler   Scaler
+	Upgrader Upgrader
+	Failover Failover
+	Evictor  Evictor
+
 	controls *control.Controls
 }
 
-var _ manager.Manager = (*Manager)(nil)
+var _ manager.Manager = (*MemberManager)(nil)
 
-// NewManager returns a Manager.
-func NewManager(controls *control.Controls) *Manager { return &Manager{controls: controls} }
+// NewMemberManager returns a MemberManager.
+func NewMemberManager(controls *control.Controls) *MemberManager {
+	drains := newDrainObservations()
+	return &MemberManager{
+		Scaler:   Scaler{drains},
+		Upgrader: Upgrader{controls},
+		Failover: Failover{drains},
+		controls: controls,
+	}
+}
 
 // Sync implements manager.Manager.
-func (m *Manager) Sync(ctx context.Context, c *observed.Cluster) (manager.Result, error) {
+func (m *MemberManager) Sync(ctx context.Context, c *observed.Cluster) (manager.Result, error) {
 	var r manager.Result
-	replicas, wait := DecideReplicas(c)
+	replicas, wait := m.Scaler.Replicas(c)
 	if wait != (manager.Cause{}) {
 		r.Waits = append(r.Waits, wait)
 		r.AwaitsPD = !c.IsBootstrapped() // later, stores wait only for the volumes of removed ones
@@ -54,7 +68,7 @@ func (m *Manager) Sync(ctx context.Context, c *observed.Cluster) (manager.Result
 		manager.ApplyServicesAndBudgets(ctx, c, naming.Store, m.controls),
 		m.applyStatefulSet(ctx, c, replicas, &r),
 		m.annotateLocations(ctx, c),
-		manager.RepairBrokenPods(ctx, c, &c.Store, m.controls, &r),
+		m.Upgrader.Repair(ctx, c, &r),
 	)
 	reportStores(&r, c, replicas)
 	r.AddHeldUpdates(c, &c.Store, excessStores(c))
@@ -63,13 +77,13 @@ func (m *Manager) Sync(ctx context.Context, c *observed.Cluster) (manager.Result
 }
 
 // Problems implements manager.Manager.
-func (m *Manager) Problems(c *observed.Cluster) manager.Result {
+func (m *MemberManager) Problems(c *observed.Cluster) manager.Result {
 	var r manager.Result
 	reportStores(&r, c, c.Store.Replicas())
 	return manager.ProblemsOnly(r)
 }
 
-func (m *Manager) applyStatefulSet(ctx context.Context, c *observed.Cluster, replicas int32, r *manager.Result) error {
+func (m *MemberManager) applyStatefulSet(ctx context.Context, c *observed.Cluster, replicas int32, r *manager.Result) error {
 	if replicas == 0 && c.Store.StatefulSet == nil {
 		return nil
 	}
@@ -90,7 +104,7 @@ func (m *Manager) applyStatefulSet(ctx context.Context, c *observed.Cluster, rep
 }
 
 // annotateLocations tells each scheduled pod its zone and rack. The pod's launcher waits for them.
-func (m *Manager) annotateLocations(ctx context.Context, c *observed.Cluster) error {
+func (m *MemberManager) annotateLocations(ctx context.Context, c *observed.Cluster) error {
 	var errs []error
 	for _, p := range c.Store.Pods() {
 		if p.Spec.NodeName == "" || p.DeletionTimestamp != nil {
@@ -117,7 +131,7 @@ func reportStores(r *manager.Result, c *observed.Cluster, replicas int32) {
 	manager.ReportPods(r, naming.Store, c.Store.Pods(), replicas)
 	manager.ReportUncreatedPod(r, c, naming.Store)
 	manager.ReportStuckPods(r, c, c.Store.Pods())
-	if !c.IsBootstrapped() || c.StoresUnknown() != "" {
+	if !c.IsBootstrapped() || !c.AreStoresKnown() {
 		return
 	}
 	reportMissingHeartbeats(r, c)
@@ -172,27 +186,4 @@ func usedSpace(s *pdapi.Store) uint64 { return s.Capacity - min(s.Available, s.C
 // isFull reports whether a store's disk is too full for PD to place replicas on it. PD skips such a store silently.
 func isFull(c *observed.Cluster, s *pdapi.Store) bool {
 	return s.Capacity > 0 && usedSpace(s)*100 > s.Capacity*uint64(*c.Object.Spec.PD.Config.StorageThreshold)
-}
-
-// replacementOutlook describes what happens next to a store that does not report to PD. It requeues the
-// cluster for the end of the failover period.
-func replacementOutlook(r *manager.Result, c *observed.Cluster, m *observed.Member) string {
-	failover := c.Object.Spec.Store.Failover
-	switch {
-	case !*failover.Enabled || *failover.MaxFailoverCount == 0:
-		return "; spec.store.failover does not allow its replacement"
-	case m.NotReportingFor <= failover.Period.Duration:
-		r.WillReplace = true
-		r.Requeue(failover.Period.Duration - m.NotReportingFor + time.Second)
-		return "; the store will be replaced unless it reports again within spec.store.failover.period"
-	case !IsDrainedWithoutReport(c, m):
-		until := ""
-		if isUpgradeUnderWay(c) {
-			until = "gets no spare while a new spec is being rolled out, and "
-		} else {
-			r.WillReplace = true
-		}
-		return "; it " + until + "is replaced once PD has moved its replicas to other stores, which begins after spec.pd.config.maxStoreDownTime"
-	}
-	return "; it is being replaced"
 }

@@ -13,6 +13,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
@@ -20,9 +21,30 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
 )
 
+// Failover replaces and restarts PDs that do not recover by themselves.
+//
 // A PD is replaced together with its volume if it has not been ready for longer than spec.pd.failover.period and has
 // lost its data, or if a user asks for it. It is always replaced in place, since etcd refuses to add a member while
 // another is down.
+type Failover struct{}
+
+// Replace replaces a PD that has lost its data, and finishes any replacement.
+func (Failover) Replace() manager.Procedure { return changing(manager.Replacing, nextReplacement) }
+
+// ReplaceOnRequest begins to replace a PD that works.
+func (Failover) ReplaceOnRequest() manager.Procedure {
+	return changing(manager.Replacing, nextRequestedReplacement)
+}
+
+// RestartLeaderless restarts PDs that have a quorum but elect no leader.
+func (Failover) RestartLeaderless() manager.Procedure {
+	return manager.Procedure{Kind: manager.Repairing, Next: nextRemediation, Run: runRemediation}
+}
+
+// nextReplacement continues the replacement of a PD, or begins to replace a PD that has lost its data.
+func nextReplacement(c *observed.Cluster, _ *manager.Conditions) *manager.Step {
+	return nextUrgentStep(c, true)
+}
 
 // needsNewVolume reports whether a PD fails and can only recover with a new volume.
 func needsNewVolume(c *observed.Cluster, m *observed.Member) bool {
@@ -67,44 +89,44 @@ func wasCreatedWithClaim(m *observed.Member) bool {
 	return m.Claim == nil || m.Pod.CreationTimestamp.Sub(m.Claim.CreationTimestamp.Time) < time.Minute
 }
 
-// ReplacementObstacle returns why a PD cannot be replaced, or "". The others keep their quorum only if there are three
+// Replaceable requires that the other PDs can do without a PD. The others keep their quorum only if there are three
 // or more members. All of them must be healthy, since otherwise etcd does not add a member.
-func ReplacementObstacle(c *observed.Cluster, m *observed.Member) string {
+func Replaceable(c *observed.Cluster, m *observed.Member) error {
 	if m.PD == nil {
-		return "" // the others do not depend on it
+		return nil // the others do not depend on it
 	}
-	return cmp.Or(tooFewToReplace(c), othersUnhealthy(c, m))
+	return cmp.Or(enoughToReplace(c), othersHealthy(c, m))
 }
 
-func tooFewToReplace(c *observed.Cluster) string {
+func enoughToReplace(c *observed.Cluster) error {
 	if len(c.PDState.Members) >= minFaultTolerant {
-		return ""
+		return nil
 	}
-	return fmt.Sprintf("that takes at least %d PDs; raise spec.pd.replicas", minFaultTolerant)
+	return fmt.Errorf("that takes at least %d PDs; raise spec.pd.replicas", minFaultTolerant)
 }
 
-// othersUnhealthy returns which other PD is not healthy, or "".
-func othersUnhealthy(c *observed.Cluster, but *observed.Member) string {
+// othersHealthy requires that all PDs but one are ready members.
+func othersHealthy(c *observed.Cluster, but *observed.Member) error {
 	for i := range c.PDState.Members {
 		name := c.PodOfPDMember(&c.PDState.Members[i])
 		m := c.PD.Named(name)
 		if m.Ordinal != but.Ordinal && (m.Pod == nil || !observed.IsPodReady(m.Pod) || m.State != observed.Joined) {
-			return fmt.Sprintf("all other PDs must be healthy, and PD %s is not", name)
+			return fmt.Errorf("all other PDs must be healthy, and PD %s is not", name)
 		}
 	}
-	return ""
+	return nil
 }
 
-// NextRequestedReplacement begins to replace a PD that works, because a user asks for it.
-func NextRequestedReplacement(c *observed.Cluster, when *manager.Conditions) *manager.Step {
-	if !areMembersKnown(c) || tooFewToReplace(c) != "" {
+// nextRequestedReplacement begins to replace a PD that works, because a user asks for it.
+func nextRequestedReplacement(c *observed.Cluster, when *manager.Conditions) *manager.Step {
+	if !areMembersKnown(c) || enoughToReplace(c) != nil {
 		return nil // nothing may wait for this request, since more PDs must be added first
 	}
 	for _, m := range c.PD.WithPods() {
 		if !m.IsReplacementRequested() {
 			continue
 		}
-		if why := when.Start.WhyNot(c, m); why != "" {
+		if why := when.Start.Check(c, m); why != nil {
 			return newStep(m, "", "waiting to replace PD %s", m.Name).BlockedBy(why)
 		}
 		return replacementStep(c, m)
@@ -114,11 +136,11 @@ func NextRequestedReplacement(c *observed.Cluster, when *manager.Conditions) *ma
 
 // NoStoreEvictable requires that no store may be evicted at this moment. If the PD that stops is the leader, its
 // successor would move the replicas away from the evicted store.
-func NoStoreEvictable(c *observed.Cluster, _ *observed.Member) string {
+func NoStoreEvictable(c *observed.Cluster, _ *observed.Member) error {
 	if slices.ContainsFunc(c.Store.Pods(), observed.HasEvictableLabel) {
-		return "a store may be evicted at this moment, and no PD may stop while a store is away"
+		return errors.New("a store may be evicted at this moment, and no PD may stop while a store is away")
 	}
-	return ""
+	return nil
 }
 
 // replacementStep returns the step that stops a PD and deletes its volume.
@@ -127,7 +149,7 @@ func replacementStep(c *observed.Cluster, m *observed.Member) *manager.Step {
 	if recorded != nil && recorded.Claim == m.Claim.UID && m.ClaimTerminating() && m.Pod.DeletionTimestamp != nil {
 		return newStep(m, "", "replacing PD %s: waiting until its pod has ended", m.Name)
 	}
-	return newStep(m, deleteVolume, "replacing PD %s: deleting its volume claim and its pod", m.Name)
+	return newStep(m, DeleteVolume, "replacing PD %s: deleting its volume claim and its pod", m.Name)
 }
 
 // deleteVolumeAndPod deletes a PD's volume claim and its pod. It first records whose data is deleted, since afterwards
@@ -204,7 +226,7 @@ func hasLostVolume(c *observed.Cluster, m *observed.Member) bool {
 // OngoingReplacement returns the recorded replacement until the PD works or is no longer among the first replicas.
 func OngoingReplacement(c *observed.Cluster, replicas int32) *desired.PDReplacement {
 	recorded := desired.PDReplacementFrom(c.StartConfigMap)
-	if recorded == nil || c.PDUnavailable() != "" {
+	if recorded == nil || !c.IsPDAvailable() {
 		return recorded
 	}
 	m := c.PD.Named(recorded.Pod)
@@ -213,4 +235,49 @@ func OngoingReplacement(c *observed.Cluster, replicas int32) *desired.PDReplacem
 		return nil
 	}
 	return recorded
+}
+
+// reportRefusedReplacement reports PDs that a user wants to replace and that cannot be replaced.
+func reportRefusedReplacement(r *manager.Result, c *observed.Cluster) {
+	if !c.IsBootstrapped() || !c.IsPDAvailable() || len(c.PDState.Members) >= minFaultTolerant {
+		return
+	}
+	for _, m := range c.PD.WithPods() {
+		if m.IsReplacementRequested() {
+			r.AddProblem(v1alpha1.ReasonCannotReplace, "PD %s cannot be replaced: %s", m.Name, Replaceable(c, m))
+		}
+	}
+}
+
+// reportNotReadyPDs reports PDs that have not been ready for too long and cannot be replaced. It requeues the
+// cluster for when the period of the others ends.
+func reportNotReadyPDs(r *manager.Result, c *observed.Cluster) {
+	failover := c.Object.Spec.PD.Failover
+	if !c.IsBootstrapped() || !*failover.Enabled || !c.IsPDAvailable() {
+		return
+	}
+	for _, m := range c.PD.WithPods() {
+		notReady := notReadyFor(c, m.Pod)
+		if notReady == 0 || m.PD == nil {
+			continue
+		}
+		if left := failover.Period.Duration - notReady; left > 0 {
+			r.WillReplace = true
+			r.Requeue(left + time.Second)
+			continue
+		}
+		why := Replaceable(c, m)
+		switch {
+		case why != nil:
+		case *failover.MaxFailoverCount == 0:
+			why = errors.New("spec.pd.failover.maxFailoverCount is 0")
+		case !needsNewVolume(c, m) && desired.PDReplacementFrom(c.StartConfigMap) == nil:
+			r.Requeue(time.Minute) // the node of its volume may disappear, which triggers no sync
+			why = fmt.Errorf("nothing shows that its volume is lost; see kubectl describe pod %s, or request a new volume: kubectl annotate pvc %s %s=true",
+				m.Name, naming.Claim(c.Object.Name, naming.PD, m.Ordinal), naming.AnnotationReplace)
+		}
+		if why != nil {
+			r.AddProblem(v1alpha1.ReasonCannotReplace, "PD %s has not been ready for longer than spec.pd.failover.period and cannot be replaced: %s", m.Name, why)
+		}
+	}
 }
