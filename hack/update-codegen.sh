@@ -2,8 +2,8 @@
 # Copyright 2026 The Cell Operator Authors.
 # SPDX-License-Identifier: Apache-2.0
 #
-# Regenerates all generated files: deepcopy, clientset, listers, informers, apply
-# configurations, the CRD and the API reference.
+# Regenerates all generated files: deepcopy, clientset, listers, informers,
+# the CRD and the API reference.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -14,10 +14,8 @@ boilerplate=hack/boilerplate.go.txt
 
 rm -rf pkg/client pkg/apis/deepfabric/v1alpha1/zz_generated.deepcopy.go
 go tool deepcopy-gen --output-file zz_generated.deepcopy.go --go-header-file $boilerplate $apis
-go tool applyconfiguration-gen --go-header-file $boilerplate \
-	--output-dir pkg/client/applyconfiguration --output-pkg $client/applyconfiguration $apis
 go tool client-gen --go-header-file $boilerplate --clientset-name versioned \
-	--input-base "" --input $apis --apply-configuration-package $client/applyconfiguration \
+	--input-base "" --input $apis \
 	--output-dir pkg/client/clientset --output-pkg $client/clientset
 go tool lister-gen --go-header-file $boilerplate --output-dir pkg/client/listers --output-pkg $client/listers $apis
 go tool informer-gen --go-header-file $boilerplate --versioned-clientset-package $client/clientset/versioned \

@@ -9,7 +9,6 @@ import (
 	context "context"
 
 	deepfabricv1alpha1 "github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	applyconfigurationdeepfabricv1alpha1 "github.com/deepfabric/elasticell-operator/pkg/client/applyconfiguration/deepfabric/v1alpha1"
 	scheme "github.com/deepfabric/elasticell-operator/pkg/client/clientset/versioned/scheme"
 	v1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	types "k8s.io/apimachinery/pkg/types"
@@ -35,21 +34,18 @@ type CellClusterInterface interface {
 	List(ctx context.Context, opts v1.ListOptions) (*deepfabricv1alpha1.CellClusterList, error)
 	Watch(ctx context.Context, opts v1.ListOptions) (watch.Interface, error)
 	Patch(ctx context.Context, name string, pt types.PatchType, data []byte, opts v1.PatchOptions, subresources ...string) (result *deepfabricv1alpha1.CellCluster, err error)
-	Apply(ctx context.Context, cellCluster *applyconfigurationdeepfabricv1alpha1.CellClusterApplyConfiguration, opts v1.ApplyOptions) (result *deepfabricv1alpha1.CellCluster, err error)
-	// Add a +genclient:noStatus comment above the type to avoid generating ApplyStatus().
-	ApplyStatus(ctx context.Context, cellCluster *applyconfigurationdeepfabricv1alpha1.CellClusterApplyConfiguration, opts v1.ApplyOptions) (result *deepfabricv1alpha1.CellCluster, err error)
 	CellClusterExpansion
 }
 
 // cellClusters implements CellClusterInterface
 type cellClusters struct {
-	*gentype.ClientWithListAndApply[*deepfabricv1alpha1.CellCluster, *deepfabricv1alpha1.CellClusterList, *applyconfigurationdeepfabricv1alpha1.CellClusterApplyConfiguration]
+	*gentype.ClientWithList[*deepfabricv1alpha1.CellCluster, *deepfabricv1alpha1.CellClusterList]
 }
 
 // newCellClusters returns a CellClusters
 func newCellClusters(c *DeepfabricV1alpha1Client, namespace string) *cellClusters {
 	return &cellClusters{
-		gentype.NewClientWithListAndApply[*deepfabricv1alpha1.CellCluster, *deepfabricv1alpha1.CellClusterList, *applyconfigurationdeepfabricv1alpha1.CellClusterApplyConfiguration](
+		gentype.NewClientWithList[*deepfabricv1alpha1.CellCluster, *deepfabricv1alpha1.CellClusterList](
 			"cellclusters",
 			c.RESTClient(),
 			scheme.ParameterCodec,

@@ -7,20 +7,19 @@ package fake
 
 import (
 	v1alpha1 "github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	deepfabricv1alpha1 "github.com/deepfabric/elasticell-operator/pkg/client/applyconfiguration/deepfabric/v1alpha1"
-	typeddeepfabricv1alpha1 "github.com/deepfabric/elasticell-operator/pkg/client/clientset/versioned/typed/deepfabric/v1alpha1"
+	deepfabricv1alpha1 "github.com/deepfabric/elasticell-operator/pkg/client/clientset/versioned/typed/deepfabric/v1alpha1"
 	gentype "k8s.io/client-go/gentype"
 )
 
 // fakeCellClusters implements CellClusterInterface
 type fakeCellClusters struct {
-	*gentype.FakeClientWithListAndApply[*v1alpha1.CellCluster, *v1alpha1.CellClusterList, *deepfabricv1alpha1.CellClusterApplyConfiguration]
+	*gentype.FakeClientWithList[*v1alpha1.CellCluster, *v1alpha1.CellClusterList]
 	Fake *FakeDeepfabricV1alpha1
 }
 
-func newFakeCellClusters(fake *FakeDeepfabricV1alpha1, namespace string) typeddeepfabricv1alpha1.CellClusterInterface {
+func newFakeCellClusters(fake *FakeDeepfabricV1alpha1, namespace string) deepfabricv1alpha1.CellClusterInterface {
 	return &fakeCellClusters{
-		gentype.NewFakeClientWithListAndApply[*v1alpha1.CellCluster, *v1alpha1.CellClusterList, *deepfabricv1alpha1.CellClusterApplyConfiguration](
+		gentype.NewFakeClientWithList[*v1alpha1.CellCluster, *v1alpha1.CellClusterList](
 			fake.Fake,
 			namespace,
 			v1alpha1.SchemeGroupVersion.WithResource("cellclusters"),
