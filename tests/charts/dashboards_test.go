@@ -5,8 +5,6 @@ package charts
 
 import (
 	"encoding/json"
-	"flag"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -17,8 +15,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
-
-var pictures = flag.String("pictures", "", "draw the dashboards into this directory")
 
 // dashboard is the part of a dashboard of Grafana that the tests understand.
 type dashboard struct {
@@ -37,55 +33,11 @@ type panel struct {
 		Expr         string `json:"expr"`
 		LegendFormat string `json:"legendFormat"`
 	} `json:"targets"`
-	Options struct {
-		SortBy []struct{ DisplayName string } `json:"sortBy"`
-	} `json:"options"`
-	Transformations []struct {
-		Options struct {
-			IndexByName  map[string]int    `json:"indexByName"`
-			RenameByName map[string]string `json:"renameByName"`
-		} `json:"options"`
-	} `json:"transformations"`
 	FieldConfig struct {
-		Defaults  fieldDefaults `json:"defaults"`
-		Overrides []struct {
-			Matcher struct {
-				Options string `json:"options"`
-			} `json:"matcher"`
-			Properties []struct {
-				ID    string          `json:"id"`
-				Value json.RawMessage `json:"value"`
-			} `json:"properties"`
-		} `json:"overrides"`
+		Defaults struct {
+			NoValue string `json:"noValue"`
+		} `json:"defaults"`
 	} `json:"fieldConfig"`
-}
-
-// fieldDefaults says how a panel shows its values.
-type fieldDefaults struct {
-	Unit     string         `json:"unit"`
-	Max      *float64       `json:"max"`
-	Decimals *int           `json:"decimals"`
-	NoValue  string         `json:"noValue"`
-	Mappings []valueMapping `json:"mappings"`
-	Custom   struct {
-		AxisSoftMax     float64 `json:"axisSoftMax"`
-		ThresholdsStyle struct {
-			Mode string `json:"mode"`
-		} `json:"thresholdsStyle"`
-	} `json:"custom"`
-	Thresholds struct {
-		Steps []struct {
-			Color string   `json:"color"`
-			Value *float64 `json:"value"`
-		} `json:"steps"`
-	} `json:"thresholds"`
-}
-
-type valueMapping struct {
-	Options map[string]struct {
-		Text  string `json:"text"`
-		Color string `json:"color"`
-	} `json:"options"`
 }
 
 func dashboards(t *testing.T) []dashboard {
@@ -175,10 +127,6 @@ func TestDashboards(t *testing.T) {
 				}
 			}
 			clusters[p.Title] = p
-		}
-		picture := drawDashboard(t, d, server, day.start, day.end)
-		if d.Title == "Cell clusters" {
-			compareFile(t, filepath.Join("..", "..", "docs", "images", "dashboard.svg"), picture)
 		}
 	}
 

@@ -21,7 +21,7 @@ import (
 var prometheusURL = flag.String("prometheus", "", "the URL of a Prometheus for TestDashboardsOfRealPrometheus")
 
 // TestDashboardsOfRealPrometheus shows both dashboards the last minute of a Prometheus. Every panel must have data, or
-// say why there is none. Add -pictures to look at them.
+// say why there is none.
 func TestDashboardsOfRealPrometheus(t *testing.T) {
 	if *prometheusURL == "" {
 		t.Skip("needs -prometheus=URL, as tests/e2e/monitoring gives it")
@@ -36,7 +36,6 @@ func TestDashboardsOfRealPrometheus(t *testing.T) {
 				assert.NotEmpty(t, p.evaluate(t, server, end, end, time.Minute), "%s: %s", d.Title, p.Title)
 			}
 		}
-		drawDashboard(t, d, server, end.Add(-time.Minute), end)
 	}
 }
 

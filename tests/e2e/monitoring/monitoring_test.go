@@ -72,10 +72,8 @@ func TestAlertsFire(t *testing.T) {
 func checkDashboards(t *testing.T, w *harness.Environment) {
 	t.Helper()
 	address := w.ForwardPort(t, harness.OperatorNamespace, "deployment/cell-prometheus", 9090)
-	pictures := filepath.Join(w.Root, "_out", "dashboards")
-	require.NoError(t, os.MkdirAll(pictures, 0o755))
 	out, err := exec.CommandContext(t.Context(), "go", "test", "-C", filepath.Join(w.Root, "tests", "charts"), "-vet=off",
-		"-run=TestDashboardsOfRealPrometheus", "-prometheus=http://"+address, "-pictures="+pictures).CombinedOutput()
+		"-run=TestDashboardsOfRealPrometheus", "-prometheus=http://"+address).CombinedOutput()
 	assert.NoError(t, err, string(out))
 }
 
