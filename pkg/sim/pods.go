@@ -170,17 +170,12 @@ func (w *World) runContainer(p *corev1.Pod) {
 		return
 	}
 	if x == nil {
-		var err error
-		if x, err = w.startProgram(p); err != nil {
+		if err := w.startProgram(p); err != nil {
 			w.nextStart[p.Name] = w.now().Add(crashBackoff)
 			w.markWaiting(p, "CrashLoopBackOff", err.Error(), 1)
 			return
 		}
-		if x != nil {
-			w.processes[p.Name] = x
-			if x.member != 0 {
-				w.assignAddress(p)
-			}
+		if w.IsProgramRunning(p.Name) {
 			return // ready in the next step at the earliest
 		}
 	}

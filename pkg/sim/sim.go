@@ -17,7 +17,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
-	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
 )
 
 const (
@@ -34,12 +33,9 @@ const (
 // World simulates everything but the operator.
 type World struct {
 	API *API
-	// PD is nil until the first PDs have formed a cluster.
-	PD *pdsim.PD
+	*Programs
 	// Cells is how many cells the first store creates.
 	Cells int
-	// ReportViolation is called when something happens that must never happen inside Elasticell.
-	ReportViolation func(format string, args ...any)
 	// PDFaulty is set while PD does not answer the operator properly, and may return leaders to a store unnoticed.
 	PDFaulty bool
 	// PDIsolated cuts stores and proxies off from PD, as a failure of cluster DNS does.
@@ -52,9 +48,9 @@ type World struct {
 	// GrowthNeedsRemount makes file systems grow only when they are mounted again.
 	GrowthNeedsRemount bool
 
-	now                func() time.Time
-	namespace, cluster string
-	defaultClass       string
+	now          func() time.Time
+	namespace    string
+	defaultClass string
 	// dataMovesAtOnce lets PD move any number of leaders and replicas in one step.
 	dataMovesAtOnce bool
 	// replicaSize is the size of a cell's replica in bytes, or 0 if sizes do not matter.
@@ -68,9 +64,6 @@ type World struct {
 	cells []pdapi.Cell
 
 	nodes           map[string]*node
-	disks           map[types.UID]*disk // by UID of the claim
-	processes       map[string]*process // by name of the pod
-	startedMembers  map[uint64]bool     // PD members that have run at least once
 	lastIP          int
 	steps           int                  // seconds since the start
 	leaderlessSince time.Time            // zero while PD has a leader
@@ -80,23 +73,6 @@ type World struct {
 	mu        sync.Mutex
 	podsByIP  map[string]string       // names of PD pods
 	overrides map[string]http.Handler // other servers at a pod's address, by IP
-}
-
-// disk is the content of a volume.
-type disk struct {
-	member uint64 // ID of the PD member, or 0
-	store  uint64 // ID of the store, or 0
-	// corrupted prevents a store from starting on this data.
-	corrupted bool
-}
-
-// process is the program that runs in a pod.
-type process struct {
-	pod    types.UID
-	claim  types.UID
-	member uint64
-	store  uint64
-	proxy  bool
 }
 
 // New creates a world with some nodes and a storage class. Its time is that of the standard library.
@@ -113,12 +89,19 @@ func New(api *API, nodes int) *World {
 
 func newWorld(api *API, cluster types.NamespacedName, now func() time.Time) *World {
 	api.EnableGracefulDeletion()
-	return &World{
-		API: api, Unstartable: map[string]bool{}, ReportViolation: func(string, ...any) {},
-		now: now, namespace: cluster.Namespace, cluster: cluster.Name, defaultClass: Class,
-		nodes: map[string]*node{}, disks: map[types.UID]*disk{}, processes: map[string]*process{},
-		startedMembers: map[uint64]bool{}, podsByIP: map[string]string{}, overrides: map[string]http.Handler{}, nextStart: map[string]time.Time{},
+	w := &World{
+		API:          api,
+		Unstartable:  map[string]bool{},
+		now:          now,
+		namespace:    cluster.Namespace,
+		defaultClass: Class,
+		nodes:        map[string]*node{},
+		nextStart:    map[string]time.Time{},
+		podsByIP:     map[string]string{},
+		overrides:    map[string]http.Handler{},
 	}
+	w.Programs = NewPrograms(cluster.Name, w.configurePD)
+	return w
 }
 
 // Step simulates one second of work. The caller advances the clock.

@@ -148,5 +148,5 @@ func (w *World) WipeVolume(component naming.Component, ordinal int32) {
 		return
 	}
 	w.endProgram(naming.Pod(w.cluster, component, ordinal))
-	w.disks[c.UID] = &disk{}
+	w.Wipe(c.UID)
 }

@@ -23,8 +23,8 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
+	"github.com/deepfabric/elasticell-operator/pkg/sim"
 	"github.com/deepfabric/elasticell-operator/tests/internal/kube"
-	"github.com/deepfabric/elasticell-operator/tests/internal/simnodes"
 )
 
 // members are the stand-in's programs of one cluster: a PD, three stores and a proxy. Like pods, each
@@ -95,7 +95,7 @@ func (m *members) start(ctx context.Context) error {
 		return err
 	}
 	for i, template := range []corev1.PodTemplateSpec{pd.Spec.Template, store.Spec.Template, store.Spec.Template, store.Spec.Template, proxy.Spec.Template} {
-		plan, err := simnodes.PlanOf(&corev1.Pod{Spec: template.Spec})
+		plan, err := sim.StartPlanOf(&corev1.Pod{Spec: template.Spec})
 		if err != nil {
 			return err
 		}

@@ -4,223 +4,96 @@
 package simnodes
 
 import (
-	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
+	"github.com/deepfabric/elasticell-operator/pkg/sim"
 	"github.com/deepfabric/elasticell-operator/pkg/sim/pdsim"
 )
 
-// cluster is the state inside one cell cluster: its PDs and the stores that they know.
+// cluster holds the programs of one cell cluster. Unlike in a sim.World, nothing in it takes time.
 type cluster struct {
-	name  string
-	pd    *pdsim.PD
 	calls atomic.Int64
+	// pd is programs.PD, for those who do not hold mu.
+	pd atomic.Pointer[pdsim.PD]
 
-	mu           sync.Mutex
-	runningPDs   map[string]bool      // names of running PD pods
-	disks        map[types.UID]*disk  // by UID of the claim, as they outlive the pods
-	claimOfPod   map[string]types.UID // by name of the running pod
-	wipedMembers map[uint64]bool      // IDs of members whose data was erased
+	mu       sync.Mutex
+	programs *sim.Programs
+	config   pdsim.Config
 }
 
-// disk holds the ID of the PD member or store that uses a volume, or 0.
-type disk struct{ member, store uint64 }
-
-// ensureCluster returns a cluster, and creates it with the membership of its first PD if necessary.
-func (n *Nodes) ensureCluster(key types.NamespacedName, plan startplan.Plan, join startplan.Membership) *cluster {
+// ensureCluster returns a cluster, and creates it if necessary.
+func (n *Nodes) ensureCluster(key types.NamespacedName) *cluster {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if c := n.clusters[key]; c != nil {
 		return c
 	}
-	c := &cluster{name: key.Name, runningPDs: map[string]bool{}, disks: map[types.UID]*disk{}, claimOfPod: map[string]types.UID{}, wipedMembers: map[uint64]bool{}}
-	var names []string
-	for _, m := range join.Members {
-		names = append(names, m.Name)
-	}
-	url := func(port int) func(string) string {
-		return func(name string) string {
-			ordinal, _ := naming.Ordinal(name)
-			return naming.PDMemberURL(ordinal, port)
+	c := &cluster{}
+	c.programs = sim.NewPrograms(key.Name, func(config *pdsim.Config) {
+		config.ClusterID = uint64(time.Now().UnixNano())
+		config.OnCall = func(pdsim.Call) { c.calls.Add(1) }
+		if n.ConfigurePD != nil {
+			n.ConfigurePD(config)
 		}
-	}
-	config := pdsim.Config{
-		Members:   names,
-		ClientURL: url(naming.PDClientPort),
-		PeerURL:   url(naming.PDPeerPort),
-		// A cluster that is deleted and recreated gets a new ID.
-		ClusterID:   uint64(time.Now().UnixNano()),
-		MaxReplicas: maxReplicas(plan),
-		KeepCalls:   -1,
-		OnCall:      func(pdsim.Call) { c.calls.Add(1) },
-	}
-	if n.ConfigurePD != nil {
-		n.ConfigurePD(&config)
-	}
-	c.pd = pdsim.New(config)
-	c.pd.ExpireLeaderLease()
-	for _, name := range names {
-		c.pd.StopMember(name)
-	}
+		c.config = *config
+	})
 	n.clusters[key] = c
 	return c
 }
 
-// maxReplicas returns the number of replicas from PD's flags.
-func maxReplicas(plan startplan.Plan) int {
-	for _, arg := range plan.Args {
-		if text, ok := strings.CutPrefix(arg, "-limit-replicas="); ok {
-			n, _ := strconv.Atoi(text)
-			return n
-		}
-	}
-	return 0
-}
-
-func (c *cluster) diskOf(uid types.UID) *disk {
-	d := c.disks[uid]
-	if d == nil {
-		d = &disk{}
-		c.disks[uid] = d
-	}
-	return d
-}
-
-// memberOfPod returns the etcd member of a pod, or nil.
-func (c *cluster) memberOfPod(pod string) *pdsim.MemberInfo {
-	for _, m := range c.pd.MemberInfos() {
-		if naming.PodAtAddress(c.name, naming.PD, m.PeerURL) == pod {
-			return &m
-		}
-	}
-	return nil
-}
-
-// startPD starts a PD, and elects a leader if that completes the quorum. It returns false while the launcher would
-// not start the PD: its data belongs to a removed member, or its data is missing and its member has started before.
-func (c *cluster) startPD(pod string, claim types.UID, replicas int) (bool, error) {
+// start starts the PD or the store of a pod, and reports whether it runs. An error ends the program.
+func (c *cluster) start(pod *corev1.Pod, claim *corev1.PersistentVolumeClaim, start *corev1.ConfigMap) (bool, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	d, member := c.diskOf(claim), c.memberOfPod(pod)
-	switch {
-	case member == nil && d.member == 0:
-		return false, nil
-	case member == nil, d.member != 0 && d.member != member.ID, d.member == 0 && member.Started && !c.hasNeverHadData(member.ID):
-		c.pd.RequireNewVolume(pod)
-		return false, nil
-	}
-	if err := c.pd.StartMember(pod); err != nil {
+	err := c.programs.Start(pod, claim, start)
+	pd := c.programs.PD
+	c.pd.Store(pd)
+	if !c.programs.IsProgramRunning(pod.Name) {
 		return false, err
 	}
-	c.pd.SetLimits(replicas, 0, 0)
-	d.member = member.ID
-	c.runningPDs[pod], c.claimOfPod[pod] = true, claim
-	return true, c.electLeader()
+	pd.SetLimits(0, c.config.DownAfter, c.config.PeerDownAfter) // a test may want less than the flags allow
+	c.electLeader()
+	if pod.Labels[naming.LabelComponent] == string(naming.Store) && len(pd.StoreInfos()) <= pd.MaxReplicas() {
+		pd.TickUntilStable() // the first stores receive their replicas at once
+	}
+	return true, nil
 }
 
-// hasNeverHadData reports whether a member has never written data. PD counts the initial members
-// as started from the beginning.
-func (c *cluster) hasNeverHadData(id uint64) bool {
-	for _, d := range c.disks {
-		if d.member == id {
-			return false
+// electLeader elects a PD leader if necessary. The caller holds mu.
+func (c *cluster) electLeader() {
+	if pd := c.programs.PD; pd != nil {
+		before := pd.Leader()
+		if c.programs.ElectLeader(); pd.Leader() != before {
+			pd.Heartbeat()
 		}
 	}
-	return !c.wipedMembers[id]
 }
 
-// electLeader elects a PD leader if there is none and a majority of the members runs.
-func (c *cluster) electLeader() error {
-	var running []string
-	members := c.pd.MemberInfos()
-	for _, m := range members {
-		if c.runningPDs[m.Name] {
-			running = append(running, m.Name)
-		}
-	}
-	if slices.Contains(running, c.pd.Leader()) || 2*len(running) <= len(members) {
-		return nil
-	}
-	if err := c.pd.Elect(running[0]); err != nil {
-		return err
-	}
-	c.pd.Heartbeat()
-	return nil
-}
-
-// startStore starts a store on a new or existing disk. An error ends the store's process.
-func (c *cluster) startStore(pod string, claim types.UID, zone, rack string) error {
+// stop ends the program of a pod, and erases the volumes of the given claims.
+func (c *cluster) stop(pod string, wipe ...types.UID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	ordinal, _ := naming.Ordinal(pod)
-	s := pdsim.Store{
-		Address:       naming.MemberAddress(naming.Store, ordinal, naming.StoreRaftPort),
-		ClientAddress: naming.MemberAddress(naming.Store, ordinal, naming.StoreClientPort),
-		Zone:          zone, Rack: rack,
+	c.programs.Stop(pod)
+	for _, claim := range wipe {
+		c.programs.Wipe(claim)
 	}
-	d := c.diskOf(claim)
-	if d.store != 0 {
-		if err := c.pd.StartStore(d.store, s); err != nil {
-			return err
-		}
-		c.claimOfPod[pod] = claim
-		return nil
-	}
-	id, err := c.pd.AddStore(s)
-	if err != nil {
-		return err
-	}
-	d.store = id
-	c.claimOfPod[pod] = claim
-	if len(c.pd.StoreInfos()) <= c.pd.MaxReplicas() {
-		c.pd.TickUntilStable() // the first stores receive their replicas at once
-	}
-	return nil
-}
-
-// stop ends the process of a pod.
-func (c *cluster) stop(pod string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if d := c.disks[c.claimOfPod[pod]]; d != nil && d.store != 0 {
-		c.pd.StopStore(d.store)
-	}
-	delete(c.claimOfPod, pod)
-	if c.runningPDs[pod] {
-		delete(c.runningPDs, pod)
-		c.pd.StopMember(pod)
-		_ = c.electLeader() // fails only for a stopped member
-	}
-}
-
-// wipeDisk ends the process of a pod and erases its disk.
-func (c *cluster) wipeDisk(pod string) {
-	c.mu.Lock()
-	d := c.disks[c.claimOfPod[pod]]
-	c.mu.Unlock()
-	c.stop(pod)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if d != nil {
-		c.wipedMembers[d.member] = d.member != 0
-		*d = disk{}
-	}
+	c.electLeader()
 }
 
 // sendHeartbeats sends the heartbeats of all stores, after electing a PD leader if necessary.
 func (c *cluster) sendHeartbeats() {
 	c.mu.Lock()
-	_ = c.electLeader() // fails only for a stopped member
+	c.electLeader()
 	c.mu.Unlock()
-	c.pd.Tick()
+	if pd := c.pd.Load(); pd != nil {
+		pd.Tick()
+	}
 }
 
 // PD returns the PD of a cluster, or nil before its first pod runs.
@@ -228,7 +101,7 @@ func (n *Nodes) PD(key types.NamespacedName) *pdsim.PD {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if c := n.clusters[key]; c != nil {
-		return c.pd
+		return c.pd.Load()
 	}
 	return nil
 }

@@ -41,7 +41,7 @@ func (n *Nodes) ServeHTTP(out http.ResponseWriter, r *http.Request) {
 	if !ok {
 		panic(http.ErrAbortHandler) // no PD has this address
 	}
-	p.cluster.pd.Handler(p.pod).ServeHTTP(out, r)
+	p.cluster.pd.Load().Handler(p.pod).ServeHTTP(out, r)
 }
 
 // RoundTrip passes a request from a client in this process to a PD without a network.
@@ -63,6 +63,6 @@ func (n *Nodes) RoundTrip(r *http.Request) (resp *http.Response, err error) {
 		}
 	}()
 	recorder := httptest.NewRecorder()
-	p.cluster.pd.Handler(p.pod).ServeHTTP(recorder, served)
+	p.cluster.pd.Load().Handler(p.pod).ServeHTTP(recorder, served)
 	return recorder.Result(), nil
 }

@@ -4,13 +4,9 @@
 package simnodes
 
 import (
-	"fmt"
-	"strings"
-
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
@@ -53,17 +49,10 @@ func (n *Nodes) runProgram(pod *corev1.Pod, ip string) (bool, error) {
 	if p.serves {
 		return true, nil
 	}
-	serves, err := false, error(nil)
-	switch component := naming.Component(pod.Labels[naming.LabelComponent]); component {
-	case naming.PD:
-		serves, err = n.servePD(pod, ip)
-	case naming.Store:
-		serves, err = n.serveStore(pod)
-	default:
-		serves = true
-	}
-	if err != nil || !serves {
-		return false, err
+	if pod.Labels[naming.LabelComponent] != string(naming.Proxy) {
+		if runs, err := n.startMember(pod, ip); err != nil || !runs {
+			return false, err
+		}
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -95,80 +84,34 @@ func (n *Nodes) WipeVolume(pod types.NamespacedName) {
 	n.running[pod] = p
 	delete(n.endpoints, p.ip)
 	n.mu.Unlock()
-	c.wipeDisk(pod.Name)
+	if claim, err := n.claims.PersistentVolumeClaims(pod.Namespace).Get(naming.DataVolume + "-" + pod.Name); err == nil {
+		c.stop(pod.Name, claim.UID)
+	}
 	n.queue.Add(pod)
 }
 
-// servePD starts a PD from its plan and the membership. It is ready once it runs, as its probe does not
-// check whether PD has a leader.
-func (n *Nodes) servePD(pod *corev1.Pod, ip string) (bool, error) {
-	start, err := n.startPlans.ConfigMaps(pod.Namespace).Get(naming.StartConfigMap(pod.Labels[naming.LabelInstance]))
-	if err != nil {
-		return false, nil // the kubelet waits for the ConfigMap
-	}
-	join, err := startplan.DecodeMembership([]byte(start.Data[startplan.MembershipKey]))
-	if err != nil {
-		return false, nil // the launcher tries again
-	}
-	plan, err := PlanOf(pod)
-	if err != nil {
-		return false, err
-	}
-	if _, planned := join.Member(pod.Name); !planned {
-		return false, nil
-	}
-	claim := n.claimOf(pod)
+// startMember starts the PD or the store of a pod, and reports whether it runs. A PD is ready once it runs, as its
+// probe does not check whether PD has a leader.
+func (n *Nodes) startMember(pod *corev1.Pod, ip string) (bool, error) {
+	key, claim := clusterKey(pod), n.claimOf(pod)
 	if claim == nil {
 		return false, nil
 	}
-	c := n.ensureCluster(clusterKey(pod), plan, join)
-	started, err := c.startPD(pod.Name, claim.UID, maxReplicas(plan))
-	if err != nil || !c.pd.IsListening(pod.Name) {
-		return false, err
-	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.endpoints[ip] = endpoint{c, pod.Name}
-	return started, nil
-}
-
-// serveStore registers a store with PD once its location is known and PD has a leader.
-func (n *Nodes) serveStore(pod *corev1.Pod) (bool, error) {
-	zone, rack := pod.Annotations[naming.AnnotationZone], pod.Annotations[naming.AnnotationRack]
-	if zone == "" || rack == "" {
-		return false, nil
-	}
-	n.mu.Lock()
-	c := n.clusters[clusterKey(pod)]
-	n.mu.Unlock()
-	if c == nil || c.pd.Leader() == "" {
-		return false, nil
-	}
-	claim := n.claimOf(pod)
-	if claim == nil {
-		return false, nil
-	}
-	if err := c.startStore(pod.Name, claim.UID, zone, rack); err != nil {
+	start, _ := n.startPlans.ConfigMaps(key.Namespace).Get(naming.StartConfigMap(key.Name)) // nil until it exists
+	c := n.ensureCluster(key)
+	runs, err := c.start(pod, claim, start)
+	if err != nil {
 		return false, &crashError{err}
 	}
-	return true, nil
+	if pd := c.pd.Load(); pd != nil && pd.IsListening(pod.Name) {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		n.endpoints[ip] = endpoint{c, pod.Name}
+	}
+	return runs, nil
 }
 
 // crashError is the reason why a pod's program has exited.
 type crashError struct{ cause error }
 
 func (c *crashError) Error() string { return c.cause.Error() }
-
-// PlanOf decodes a pod's start plan as its launcher would.
-func PlanOf(pod *corev1.Pod) (startplan.Plan, error) {
-	for _, e := range pod.Spec.Containers[0].Env {
-		if e.Name == startplan.PlanVariable {
-			plan, err := startplan.Decode([]byte(strings.NewReplacer("$$$$", "$$", "$$(", "$(").Replace(e.Value)))
-			if err != nil {
-				return plan, fmt.Errorf("read the plan: %w", err)
-			}
-			return plan, nil
-		}
-	}
-	return startplan.Plan{}, fmt.Errorf("read the plan: there is no variable %s", startplan.PlanVariable)
-}
