@@ -29,7 +29,7 @@ expect_none() {
 }
 
 check_layout() {
-	local want="Dockerfile LICENSE Makefile README.md charts cmd docs go.mod go.sum hack manifests pkg staticcheck.conf tests"
+	local want="Dockerfile LICENSE Makefile README.md charts cmd docs go.mod go.sum hack manifests pkg tests"
 	diff <(tr ' ' '\n' <<<"$want") <(files | cut -d/ -f1 | grep -v '^\.' | LC_ALL=C sort -u) |
 		expect_none "the top level differs (< is missing, > is too much)"
 }
@@ -77,16 +77,19 @@ check_gofmt() {
 
 check_vet() { in_modules go vet ./...; }
 
+# check_macos checks that the module and its tests build where many contributors work.
+check_macos() { GOOS=darwin GOARCH=arm64 go vet ./...; }
+
 check_staticcheck() {
 	go build -C hack/tools -o "$tools/" honnef.co/go/tools/cmd/staticcheck
 	in_modules lint
 }
 
-# lint skips the generated clients.
+# lint skips the generated clients. All checks include those for doc comments, since `go doc` is the documentation.
 lint() {
 	local packages
 	mapfile -t packages < <(go list ./... | grep -v /pkg/client/)
-	"$tools/staticcheck" "${packages[@]}"
+	"$tools/staticcheck" -checks=all "${packages[@]}"
 }
 
 check_modules() {
@@ -157,7 +160,7 @@ run() {
 
 failed=()
 quick=(layout headers paths docs scripts gofmt modules charts)
-slow=(generated vet staticcheck)
+slow=(generated vet staticcheck macos)
 case ${1:-} in
 "") checks=("${quick[@]}" "${slow[@]}") ;;
 quick) checks=("${quick[@]}") ;;

@@ -71,12 +71,13 @@ func TestBinaryIsSmall(t *testing.T) {
 	t.Logf("the launcher has %.1f MB", float64(info.Size())/1e6)
 }
 
-// The launcher runs in every pod and must stay small. It may import only protowire from other modules, and
-// from this one only naming, PD's client and the packages under launch.
+// The launcher runs in every pod and must stay small. It may import only protowire and unix from other modules, and
+// from this module only naming, PD's client and the packages in pkg/agent but the gateway.
 func TestBinaryImportsLittle(t *testing.T) {
-	allowed := append(listImports(t, "google.golang.org/protobuf/encoding/protowire"), module+"/cmd/launcher", module+"/pkg/naming", module+"/pkg/pdapi", module+"/pkg/internal/panics")
+	allowed := append(listImports(t, "google.golang.org/protobuf/encoding/protowire"), "golang.org/x/sys/unix",
+		module+"/cmd/launcher", module+"/pkg/naming", module+"/pkg/pdapi", module+"/pkg/internal/panics")
 	for _, path := range listImports(t, ".") {
-		ours := strings.HasPrefix(path+"/", module+"/pkg/agent/startplan/")
+		ours := strings.HasPrefix(path, module+"/pkg/agent/") && path != module+"/pkg/agent/gateway"
 		assert.True(t, ours || slices.Contains(allowed, path), "cmd/launcher imports %s", path)
 	}
 }

@@ -12,9 +12,12 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/deepfabric/elasticell-operator/pkg/agent/launcher"
 	"github.com/deepfabric/elasticell-operator/pkg/agent/launcher/prestop"
 	"github.com/deepfabric/elasticell-operator/pkg/agent/launcher/probe"
 	"github.com/deepfabric/elasticell-operator/pkg/agent/launcher/sockets"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/link"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
@@ -45,7 +48,7 @@ func runProbe(ctx context.Context, env environment, args []string) error {
 	case "pd":
 		return probe.PD(ctx, "http://"+target(naming.PDClientPort))
 	case "store":
-		return checkListening(env, target(naming.StoreClientPort))
+		return checkStoreListens(env, *address)
 	case "proxy":
 		return probe.Ping(ctx, target(naming.ProxyRedisPort))
 	case "tcp":
@@ -58,19 +61,18 @@ func runProbe(ctx context.Context, env environment, args []string) error {
 	}
 }
 
-// checkListening succeeds if a program in this pod listens on the port of an address. It does not connect to
-// the port.
-func checkListening(env environment, address string) error {
-	port, err := parsePort(address)
-	if err != nil {
-		return err
+// checkStoreListens succeeds if the store in this pod listens for proxies, by default on its loopback address. It does
+// not connect to the store.
+func checkStoreListens(env environment, address string) error {
+	if address == "" {
+		ip, err := launcher.Pod{Name: env.getenv(startplan.PodName)}.MemberIP(naming.Store)
+		if err != nil {
+			return err
+		}
+		address = net.JoinHostPort(ip, strconv.Itoa(naming.StoreClientPort))
 	}
-	open, err := sockets.Listens(env.procNet, port)
-	if err != nil {
-		return fmt.Errorf("check port %d: %w", port, err)
-	}
-	if !open {
-		return fmt.Errorf("port %d is not open: PD has not accepted the store yet", port)
+	if !link.IsListening(address) {
+		return fmt.Errorf("%s is not open: PD has not accepted the store yet", address)
 	}
 	return nil
 }

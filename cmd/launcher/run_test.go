@@ -89,7 +89,6 @@ func TestProbe(t *testing.T) {
 	passes := [][]string{
 		{"probe", "pd", "--address", address},
 		{"probe", "--timeout=5s", "pd", "--address=" + address},
-		{"probe", "store"},
 		{"probe", "tcp", silent.Addr().String()},
 		{"probe", "tcp", silent.Addr().String(), "--timeout", "5s"},
 	}
@@ -102,14 +101,31 @@ func TestProbe(t *testing.T) {
 	assert.Contains(t, got.stderr, "cannot reach a store")
 	assert.Equal(t, 1, strings.Count(got.stderr, "\n"), "one line: %s", got.stderr)
 
-	got = runCommand(t, nil, "probe", "store", "--address", ":1")
-	assert.Equal(t, 1, got.code)
-	assert.Contains(t, got.stderr, "port 1 is not open: PD has not accepted the store yet")
-
 	// The default address is the pod's IP and the program's own port.
 	got = runCommand(t, map[string]string{"POD_IP": "::1"}, "probe", "pd", "--timeout", "100ms")
 	assert.Equal(t, 1, got.code)
 	assert.Contains(t, got.stderr, "http://[::1]:2379/health")
+}
+
+// The probe of a store must not connect, since a store never closes a connection that sends nothing.
+func TestProbeOfStore(t *testing.T) {
+	const address = "127.1.0.77:10801"
+	pod := map[string]string{"POD_NAME": "demo-store-77"}
+	got := runCommand(t, pod, "probe", "store")
+	assert.Equal(t, 1, got.code)
+	assert.Contains(t, got.stderr, address+" is not open: PD has not accepted the store yet")
+
+	store, err := net.Listen("tcp", address)
+	require.NoError(t, err)
+	defer store.Close()
+	assert.Equal(t, commandResult{}, runCommand(t, pod, "probe", "store"))
+	own, err := net.Dial("tcp", address)
+	require.NoError(t, err)
+	defer own.Close()
+	first, err := store.Accept()
+	require.NoError(t, err)
+	defer first.Close()
+	assert.Equal(t, own.LocalAddr().String(), first.RemoteAddr().String(), "the probe has not connected before")
 }
 
 func TestDrain(t *testing.T) {

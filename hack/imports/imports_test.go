@@ -32,6 +32,7 @@ var layers = []string{
 	"pkg/pdapi",
 	"pkg/pdapi/pdstate",
 	"pkg/agent/startplan",
+	"pkg/agent/tcp",
 	"pkg/agent/link",
 	"pkg/agent/launcher",
 	"pkg/agent/gateway",

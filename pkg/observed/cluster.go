@@ -13,7 +13,6 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
-	"github.com/deepfabric/elasticell-operator/pkg/controller/prober"
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
@@ -76,7 +75,7 @@ type Cluster struct {
 	// PDState is PD's latest answer. It is nil before the first one. SetPDState changes it.
 	PDState *pdstate.Snapshot
 	// Serving says whether the proxies answer requests. It is nil if that is unknown.
-	Serving *prober.State
+	Serving *Serving
 
 	stores []*Member // see Stores
 }
@@ -133,4 +132,11 @@ func (c *Cluster) ProxyReplicas() int32 {
 		return v1alpha1.DefaultProxyReplicas
 	}
 	return *spec.Replicas
+}
+
+// Serving says whether a cluster answers its clients' requests.
+type Serving struct {
+	Serves bool
+	// Message says which request was not answered.
+	Message string
 }

@@ -6,10 +6,9 @@ package gateway
 import (
 	"io"
 	"net"
-	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"github.com/deepfabric/elasticell-operator/pkg/agent/tcp"
 )
 
 // closeTimeout is how long a client may take to notice that its connection was closed.
@@ -28,7 +27,7 @@ func (s *session) writeReply(reply []byte) error {
 // writeAndClose sends the last replies together with the end of the connection, so that the client sees the
 // end before it can send another request.
 func (s *session) writeAndClose(reply []byte) {
-	s.withSocket(func(fd int) { _ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_CORK, 1) })
+	_ = tcp.Cork(s.rawConn())
 	if s.writeReply(reply) != nil {
 		return
 	}
@@ -44,12 +43,9 @@ func (s *session) writeAndClose(reply []byte) {
 }
 
 // hasMoreInput reports whether the client has sent anything after its current requests.
-func (s *session) hasMoreInput() (more bool) {
-	s.withSocket(func(fd int) {
-		n, err := unix.IoctlGetInt(fd, unix.TIOCINQ)
-		more = err == nil && n > 0
-	})
-	return more || s.from < s.to
+func (s *session) hasMoreInput() bool {
+	unread, _ := tcp.Unread(s.rawConn())
+	return unread > 0 || s.from < s.to
 }
 
 // rawConn returns the connection below TLS.
@@ -58,13 +54,4 @@ func (s *session) rawConn() net.Conn {
 		return secure.NetConn()
 	}
 	return s.conn
-}
-
-// withSocket calls f with the connection's file descriptor.
-func (s *session) withSocket(f func(fd int)) {
-	if conn, ok := s.rawConn().(syscall.Conn); ok {
-		if raw, err := conn.SyscallConn(); err == nil {
-			_ = raw.Control(func(fd uintptr) { f(int(fd)) })
-		}
-	}
 }

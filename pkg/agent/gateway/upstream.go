@@ -11,6 +11,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/deepfabric/elasticell-operator/pkg/agent/tcp"
 )
 
 // retryPause is the pause before another attempt, such as to connect to the upstream.
@@ -97,7 +99,7 @@ func (p *pool) dial(deadline time.Time) (*upstream, error) {
 		dialer := net.Dialer{Deadline: deadline}
 		conn, err := dialer.DialContext(context.Background(), "tcp", p.addr)
 		if err == nil {
-			return &upstream{Conn: conn, acknowledged: newAckCounter(conn.(*net.TCPConn))}, nil
+			return &upstream{Conn: conn, acknowledged: newAckCounter(conn)}, nil
 		}
 		if time.Until(deadline) < retryPause {
 			p.releaseSlot()
@@ -201,4 +203,18 @@ func (u *upstream) mayHaveReceived() bool {
 func isConnectionLost(err error) bool {
 	var timeout net.Error
 	return !errors.Is(err, errMemory) && !(errors.As(err, &timeout) && timeout.Timeout())
+}
+
+// newAckCounter returns a function that reports how many bytes the other side of a connection has received.
+// It works even after the connection has broken: a process that ended has received exactly what its kernel
+// acknowledged. This is certain only for a process on the same machine, where no acknowledgement gets lost.
+func newAckCounter(conn net.Conn) func() (uint64, bool) {
+	first, err := tcp.Acknowledged(conn)
+	if remote, isTCP := conn.RemoteAddr().(*net.TCPAddr); err != nil || !isTCP || !remote.IP.IsLoopback() {
+		return func() (uint64, bool) { return 0, false }
+	}
+	return func() (uint64, bool) {
+		n, err := tcp.Acknowledged(conn)
+		return n - first, err == nil
+	}
 }

@@ -5,18 +5,14 @@ package launcher
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"net"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/deepfabric/elasticell-operator/pkg/agent/launcher/handover"
 	"github.com/deepfabric/elasticell-operator/pkg/agent/launcher/introduce"
-	"github.com/deepfabric/elasticell-operator/pkg/agent/launcher/jsonhttp"
 	"github.com/deepfabric/elasticell-operator/pkg/agent/launcher/membership"
 	"github.com/deepfabric/elasticell-operator/pkg/agent/link"
 	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
@@ -27,22 +23,28 @@ import (
 const (
 	// askTimeout limits each request to another member.
 	askTimeout = 2 * time.Second
-	// maxAnswer limits how many bytes of an answer are read. A list of members takes a few kB.
+	// maxAnswer limits how many bytes of an answer are read to reuse its connection.
 	maxAnswer = 1 << 20
 )
 
 // LinkNetwork is the Network used in pods. It reaches the other members through the pod's link.
 type LinkNetwork struct {
-	link   *link.Link
-	client http.Client
+	link      *link.Link
+	transport http.RoundTripper
 }
 
 // NewLinkNetwork returns the Network for a link.
 func NewLinkNetwork(l *link.Link) *LinkNetwork {
-	return &LinkNetwork{link: l, client: http.Client{Transport: &http.Transport{
+	return &LinkNetwork{link: l, transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext:       func(ctx context.Context, _, address string) (net.Conn, error) { return l.Dial(ctx, address) },
-	}}}
+	}}
+}
+
+// pdClient returns a client of the PD at a URL.
+func (n *LinkNetwork) pdClient(url string) pdapi.Client {
+	// A store may have many cells, and PD lists them all in one answer.
+	return pdapi.New([]string{url}, pdapi.Options{Transport: n.transport, Timeout: 10 * time.Second})
 }
 
 // IntroduceReplicas introduces the other replicas to the store in this pod until ctx ends.
@@ -51,9 +53,10 @@ func (n *LinkNetwork) IntroduceReplicas(ctx context.Context, pod Pod) {
 	if err != nil {
 		return // NewLink has already rejected this pod
 	}
-	(&introduce.Introducer{
-		Address: hostPort(member, naming.StoreRaftPort), PD: "http://" + naming.PDLeaderAPIAddress, Client: &n.client, Reachable: n.link.IsServed,
-	}).Run(ctx)
+	pd := n.pdClient("http://" + naming.PDLeaderAPIAddress)
+	defer pd.Close()
+	introducer := introduce.Introducer{Address: hostPort(member, naming.StoreRaftPort), PD: pd, Reachable: n.link.IsServed}
+	introducer.Run(ctx)
 }
 
 // MoveLeaders implements Network.
@@ -62,7 +65,7 @@ func (n *LinkNetwork) MoveLeaders(ctx context.Context, pod Pod) error {
 	if err != nil {
 		return err
 	}
-	pd := pdapi.New([]string{"http://" + naming.PDLeaderAPIAddress}, pdapi.Options{Transport: n.client.Transport})
+	pd := pdapi.New([]string{"http://" + naming.PDLeaderAPIAddress}, pdapi.Options{Transport: n.transport})
 	defer pd.Close()
 	store := handover.Store{Address: hostPort(member, naming.StoreRaftPort), PD: pd, Reachable: n.link.IsServed, RetryInterval: 200 * time.Millisecond}
 	return store.MoveLeaders(ctx)
@@ -89,58 +92,26 @@ func (n *LinkNetwork) IsConnected(pod string) bool { return slices.Contains(n.li
 func (n *LinkNetwork) ListMembers(ctx context.Context, from startplan.PDMember) membership.Answer {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
+	pd := n.pdClient(from.ClientURL)
+	defer pd.Close()
 	answer := membership.Answer{From: from}
-	if answer.Members, answer.Err = n.getMembers(ctx, from); answer.Err != nil {
+	if answer.Members, answer.Err = listMembers(ctx, pd); answer.Err != nil {
 		return answer
 	}
-	if !n.isHealthy(ctx, from) {
+	if healthy, _ := pd.Health(ctx, from.ClientURL); !healthy {
 		return answer
 	}
-	if members, err := n.getMembers(ctx, from); err == nil {
+	if members, err := listMembers(ctx, pd); err == nil {
 		answer.Members, answer.HasQuorum = members, true
 	}
 	return answer
 }
 
-func (n *LinkNetwork) isHealthy(ctx context.Context, from startplan.PDMember) bool {
-	var health struct {
-		Health string `json:"health"`
+func listMembers(ctx context.Context, pd pdapi.Client) ([]membership.Member, error) {
+	listed, err := pd.Members(ctx)
+	var members []membership.Member
+	for _, m := range listed {
+		members = append(members, membership.Member{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: m.ClientURLs})
 	}
-	err := n.getJSON(ctx, from, "/health", &health)
-	return err == nil && health.Health == "true"
-}
-
-func (n *LinkNetwork) getMembers(ctx context.Context, from startplan.PDMember) ([]membership.Member, error) {
-	var list struct {
-		Members []struct {
-			ID         string   `json:"id"`
-			Name       string   `json:"name"`
-			PeerURLs   []string `json:"peerURLs"`
-			ClientURLs []string `json:"clientURLs"`
-		} `json:"members"`
-	}
-	if err := n.getJSON(ctx, from, "/v2/members", &list); err != nil {
-		return nil, err
-	}
-	if len(list.Members) == 0 {
-		return nil, errors.New("read list of members: it is empty")
-	}
-	members := make([]membership.Member, 0, len(list.Members))
-	for _, m := range list.Members {
-		id, err := strconv.ParseUint(m.ID, 16, 64)
-		if err != nil {
-			return nil, fmt.Errorf("read list of members: id %q of member %q is not a hexadecimal number", m.ID, m.Name)
-		}
-		members = append(members, membership.Member{ID: id, Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: m.ClientURLs})
-	}
-	return members, nil
-}
-
-func (n *LinkNetwork) getJSON(ctx context.Context, from startplan.PDMember, path string, into any) error {
-	url := strings.TrimSuffix(from.ClientURL, "/") + path
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return err
-	}
-	return jsonhttp.Do(&n.client, request, maxAnswer, into)
+	return members, err
 }

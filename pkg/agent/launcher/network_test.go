@@ -39,9 +39,9 @@ func TestListMembers(t *testing.T) {
 		{"not healthy", `{"health":"false"}`, 503, twoMembers, false, ""},
 		{"not healthy with 200", `{"health":"false"}`, 200, twoMembers, false, ""},
 		{"health hangs", "", 200, twoMembers, false, ""},
-		{"no list", `{"health":"true"}`, 200, `{"members":[]}`, false, "it is empty"},
-		{"another list", `{"health":"true"}`, 200, `{"members":[{"id":"x","name":"a"}]}`, false, "not a hexadecimal number"},
-		{"garbage", `{"health":"true"}`, 200, `<html>`, false, "/v2/members: invalid character"},
+		{"no list", `{"health":"true"}`, 200, `{"members":[]}`, false, "it lists no members"},
+		{"another list", `{"health":"true"}`, 200, `{"members":[{"id":"x","name":"a"}]}`, false, "parse member id"},
+		{"garbage", `{"health":"true"}`, 200, `<html>`, false, "invalid character"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -71,7 +71,7 @@ func TestListMembers(t *testing.T) {
 				return
 			}
 			require.NoError(t, got.Err)
-			assert.Equal(t, want, got.Members)
+			assert.ElementsMatch(t, want, got.Members)
 			assert.Equal(t, tt.quorum, got.HasQuorum)
 		})
 	}

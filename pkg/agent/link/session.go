@@ -6,9 +6,9 @@ package link
 import (
 	"errors"
 	"net"
-	"syscall"
 	"time"
-	"unsafe"
+
+	"github.com/deepfabric/elasticell-operator/pkg/agent/tcp"
 )
 
 // session is the permanent connection to the link of another pod. It shows which addresses the pod serves, and
@@ -53,13 +53,21 @@ func (l *Link) runSession(s *session, first message) {
 	}
 }
 
+// isCallFromLowerAddress reports whether the pod with the lower address has opened a session.
+func (l *Link) isCallFromLowerAddress(s *session) bool {
+	if s.called {
+		return l.IP < s.ip
+	}
+	return s.ip <= l.IP
+}
+
 // addSession registers a session. It returns false if the session is redundant: if two pods call each other at the
 // same time, both keep the call from the lower address.
 func (l *Link) addSession(s *session, first message) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if old := l.sessions[s.ip]; old != nil {
-		if old.called != s.called && s.called != (l.IP < s.ip) {
+		if callsCrossed := old.called != s.called; callsCrossed && !l.isCallFromLowerAddress(s) {
 			return false
 		}
 		l.closeSession(old)
@@ -177,24 +185,14 @@ func (l *Link) hasUnacknowledgedData(address string) bool {
 		return true
 	}
 	for conn, a := range to.streams {
-		if a == address && unacknowledgedBytes(conn) > 0 {
+		if a != address {
+			continue
+		}
+		if bytes, _ := tcp.Unacknowledged(conn); bytes > 0 {
 			return true
 		}
 	}
 	return false
-}
-
-// unacknowledgedBytes returns how many sent bytes the other side has not acknowledged.
-func unacknowledgedBytes(conn *net.TCPConn) int {
-	raw, err := conn.SyscallConn()
-	if err != nil {
-		return 0
-	}
-	var bytes int32
-	_ = raw.Control(func(fd uintptr) {
-		_, _, _ = syscall.Syscall(syscall.SYS_IOCTL, fd, syscall.TIOCOUTQ, uintptr(unsafe.Pointer(&bytes)))
-	})
-	return int(bytes)
 }
 
 // silenceLimit is how long a pod may stay silent, even at the TCP level, before it counts as lost.
@@ -203,20 +201,11 @@ const silenceLimit = 3 * time.Second
 // setSilenceLimit makes the kernel close a connection whose other side is silent. Keepalive probes are sent every
 // second on an idle connection, so a single lost packet does no harm.
 func setSilenceLimit(conn *net.TCPConn) error {
-	if err := conn.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: time.Second, Interval: time.Second, Count: int(silenceLimit / time.Second)}); err != nil {
-		return err
-	}
-	raw, err := conn.SyscallConn()
-	if err != nil {
-		return err
-	}
-	const userTimeout = 0x12 // TCP_USER_TIMEOUT of linux/tcp.h, in milliseconds
-	var failed error
-	err = raw.Control(func(fd uintptr) {
-		failed = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, userTimeout, int(silenceLimit.Milliseconds()))
+	err := conn.SetKeepAliveConfig(net.KeepAliveConfig{
+		Enable: true, Idle: time.Second, Interval: time.Second, Count: int(silenceLimit / time.Second),
 	})
 	if err != nil {
 		return err
 	}
-	return failed
+	return tcp.SetUserTimeout(conn, silenceLimit)
 }

@@ -12,6 +12,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/deepfabric/elasticell-operator/pkg/internal/panics"
+	"github.com/deepfabric/elasticell-operator/pkg/observed"
 )
 
 // Target is what to probe in a cluster.
@@ -22,12 +23,8 @@ type Target struct {
 	Keys [][]byte
 }
 
-// State says whether a cluster answers its clients' requests.
-type State struct {
-	Serves bool
-	// Message says which request was not answered.
-	Message string
-}
+// State is the result of probes.
+type State = observed.Serving
 
 // Options of a Prober.
 type Options struct {

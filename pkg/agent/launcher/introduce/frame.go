@@ -7,19 +7,9 @@ import (
 	"encoding/binary"
 
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
 )
-
-// Replica is one copy of a cell.
-type Replica struct {
-	ID    uint64 `json:"id"`
-	Store uint64 `json:"storeID"`
-}
-
-// Epoch holds the versions of a cell's replicas and of its range.
-type Epoch struct {
-	Replicas uint64 `json:"confVer"`
-	Range    uint64 `json:"cellVer"`
-}
 
 const (
 	// frameRaft marks a raft message on the port for other stores. A frame is its length in 4 bytes, this
@@ -33,18 +23,18 @@ const (
 )
 
 // Frame returns the message that introduces one replica of a cell to another.
-func Frame(cell uint64, epoch Epoch, from, to Replica) []byte {
+func Frame(cell *pdapi.Cell, from, to pdapi.Peer) []byte {
 	raft := encodeVarints(1, messageApp, 2, to.ID, 3, from.ID, 4, oldTerm)
-	m := encodeVarints(1, cell)
+	m := encodeVarints(1, cell.ID)
 	m = appendMessage(m, 2, encodeReplica(from))
 	m = appendMessage(m, 3, encodeReplica(to))
 	m = appendMessage(m, 4, raft)
-	m = appendMessage(m, 5, encodeVarints(1, epoch.Replicas, 2, epoch.Range))
+	m = appendMessage(m, 5, encodeVarints(1, cell.ConfVer, 2, cell.CellVer))
 	frame := binary.BigEndian.AppendUint32(nil, uint32(len(m)+1))
 	return append(append(frame, frameRaft), m...)
 }
 
-func encodeReplica(r Replica) []byte { return encodeVarints(1, r.ID, 2, r.Store) }
+func encodeReplica(r pdapi.Peer) []byte { return encodeVarints(1, r.ID, 2, r.StoreID) }
 
 // encodeVarints encodes pairs of field number and value.
 func encodeVarints(pairs ...uint64) []byte {

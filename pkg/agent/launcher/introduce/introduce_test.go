@@ -15,34 +15,32 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
 )
 
 // These are the bytes that a store of Elasticell decodes: length, type, cell 2, from replica 7 of store 5 to
 // replica 6 of store 4, an append of term 1, epoch 3.1.
 func TestFrame(t *testing.T) {
-	frame := Frame(2, Epoch{Replicas: 3, Range: 1}, Replica{ID: 7, Store: 5}, Replica{ID: 6, Store: 4})
+	frame := Frame(&pdapi.Cell{ID: 2, ConfVer: 3, CellVer: 1}, pdapi.Peer{ID: 7, StoreID: 5}, pdapi.Peer{ID: 6, StoreID: 4})
 	assert.Equal(t, "0000001f"+"01"+"0802"+"120408071005"+"1a0408061004"+"22080803100618072001"+"2a0408031001", hex.EncodeToString(frame))
 }
 
-func newCell(id uint64, replicas ...Replica) cell {
-	var c cell
-	c.Meta.ID, c.Meta.Replicas = id, replicas
-	return c
-}
+func newCell(id uint64, peers ...pdapi.Peer) pdapi.Cell { return pdapi.Cell{ID: id, Peers: peers} }
 
 func TestIntroductionFrames(t *testing.T) {
-	own, second, third := Replica{ID: 10, Store: 1}, Replica{ID: 20, Store: 2}, Replica{ID: 30, Store: 3}
-	frame := func(cell uint64, from Replica) []byte { return Frame(cell, Epoch{}, from, own) }
+	own, second, third := pdapi.Peer{ID: 10, StoreID: 1}, pdapi.Peer{ID: 20, StoreID: 2}, pdapi.Peer{ID: 30, StoreID: 3}
+	frame := func(cell uint64, from pdapi.Peer) []byte { return Frame(&pdapi.Cell{ID: cell}, from, own) }
 	tests := map[string]struct {
-		cells     []cell
+		cells     []pdapi.Cell
 		reachable map[uint64]bool
 		want      []byte
 	}{
 		"no cell":                         {nil, map[uint64]bool{2: true}, nil},
-		"all others":                      {[]cell{newCell(5, own, second, third)}, map[uint64]bool{2: true, 3: true}, append(frame(5, second), frame(5, third)...)},
-		"a store that is lost":            {[]cell{newCell(5, own, second, third)}, map[uint64]bool{3: true}, frame(5, third)},
-		"a cell that this store has left": {[]cell{newCell(5, second, third)}, map[uint64]bool{2: true, 3: true}, nil},
-		"two cells":                       {[]cell{newCell(5, own, second), newCell(6, second, own)}, map[uint64]bool{2: true}, append(frame(5, second), frame(6, second)...)},
+		"all others":                      {[]pdapi.Cell{newCell(5, own, second, third)}, map[uint64]bool{2: true, 3: true}, append(frame(5, second), frame(5, third)...)},
+		"a store that is lost":            {[]pdapi.Cell{newCell(5, own, second, third)}, map[uint64]bool{3: true}, frame(5, third)},
+		"a cell that this store has left": {[]pdapi.Cell{newCell(5, second, third)}, map[uint64]bool{2: true, 3: true}, nil},
+		"two cells":                       {[]pdapi.Cell{newCell(5, own, second), newCell(6, second, own)}, map[uint64]bool{2: true}, append(frame(5, second), frame(6, second)...)},
 	}
 	for name, tt := range tests {
 		assert.Equal(t, tt.want, introductionFrames(tt.cells, 1, tt.reachable), name)
@@ -57,9 +55,9 @@ func TestIntroducer(t *testing.T) {
 	answers := map[string]string{
 		"/pd/api/v1/stores": `{"code":0,"error":"","value":[
 			{"meta":{"id":3,"address":"` + store.Addr().String() + `","state":2}},
-			{"meta":{"id":4,"address":"` + store.Addr().String() + `"}},
-			{"meta":{"id":5,"address":"127.1.0.2:10800"}}]}`,
-		"/pd/api/v1/stores/4/cells": `{"value":[{"meta":{"id":2,"epoch":{"confVer":3,"cellVer":1},"peers":[{"id":6,"storeID":4},{"id":7,"storeID":5}]}}]}`,
+			{"meta":{"id":4,"address":"` + store.Addr().String() + `","state":0}},
+			{"meta":{"id":5,"address":"127.1.0.2:10800","state":0}}]}`,
+		"/pd/api/v1/stores/4/cells": `{"code":0,"value":[{"meta":{"id":2,"epoch":{"confVer":3,"cellVer":1},"peers":[{"id":6,"storeID":4},{"id":7,"storeID":5}]}}]}`,
 	}
 	pd := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		answer, ok := answers[r.URL.Path]
@@ -70,14 +68,14 @@ func TestIntroducer(t *testing.T) {
 		_, _ = io.WriteString(w, answer)
 	}))
 	defer pd.Close()
-	i := Introducer{Address: store.Addr().String(), PD: pd.URL, Client: pd.Client(), Reachable: func(string) bool { return true }}
+	i := Introducer{Address: store.Addr().String(), PD: pdapi.New([]string{pd.URL}, pdapi.Options{}), Reachable: func(string) bool { return true }}
 	cells, err := i.introduceReplicas(t.Context())
 	require.NoError(t, err)
 	assert.Equal(t, 1, cells)
 	conn, err := store.Accept()
 	require.NoError(t, err)
 	defer conn.Close()
-	want := Frame(2, Epoch{Replicas: 3, Range: 1}, Replica{ID: 7, Store: 5}, Replica{ID: 6, Store: 4})
+	want := Frame(&pdapi.Cell{ID: 2, ConfVer: 3, CellVer: 1}, pdapi.Peer{ID: 7, StoreID: 5}, pdapi.Peer{ID: 6, StoreID: 4})
 	got := make([]byte, len(want))
 	require.NoError(t, conn.SetReadDeadline(time.Now().Add(10*time.Second)))
 	_, err = io.ReadFull(conn, got)

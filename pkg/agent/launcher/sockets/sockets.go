@@ -18,11 +18,8 @@ import (
 	"strings"
 )
 
-// Socket states in /proc/net/tcp.
-const (
-	stateEstablished = "01"
-	stateListening   = "0A"
-)
+// stateEstablished is the state of an open connection in /proc/net/tcp.
+const stateEstablished = "01"
 
 // socket is one line of a table.
 type socket struct {
@@ -30,15 +27,9 @@ type socket struct {
 	local, remote netip.AddrPort
 }
 
-// Listens reports whether a program listens on a port. procNet, usually /proc/net, selects the network
-// namespace.
-func Listens(procNet string, port uint16) (bool, error) {
-	n, err := countSockets(procNet, func(s socket) bool { return s.state == stateListening && s.local.Port() == port })
-	return n > 0, err
-}
-
 // CountClients counts the open connections to a local port that come from outside the pod. Connections from
-// loopback, or from the pod's own address, are probes and do not count.
+// loopback, or from the pod's own address, are probes and do not count. procNet, usually /proc/net, selects the
+// network namespace.
 func CountClients(procNet string, port uint16) (int, error) {
 	return countSockets(procNet, func(s socket) bool {
 		return s.state == stateEstablished && s.local.Port() == port && !s.remote.Addr().IsLoopback() && s.remote.Addr() != s.local.Addr()

@@ -16,7 +16,7 @@ import (
 
 // The tables in testdata come from a little-endian machine, like every machine that the operator is built
 // for. For port 6379 (18EB), they contain the listener, clients, the pod's own probes, loopback, closing
-// connections, and connections to the same port of another pod. A store listens on port 10801.
+// connections, and connections to the same port of another pod.
 func TestCountClients(t *testing.T) {
 	n, err := CountClients("testdata/net", 6379)
 	require.NoError(t, err)
@@ -29,14 +29,6 @@ func TestCountClients(t *testing.T) {
 	n, err = CountClients("testdata/net", 1)
 	require.NoError(t, err)
 	assert.Zero(t, n)
-}
-
-func TestListens(t *testing.T) {
-	for port, want := range map[uint16]bool{6379: true, 10801: true, 9998: false, 1: false} {
-		listens, err := Listens("testdata/net", port)
-		require.NoError(t, err)
-		assert.Equal(t, want, listens, port)
-	}
 }
 
 func TestCountClientsWithoutIPv6(t *testing.T) {
