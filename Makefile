@@ -36,9 +36,9 @@ kubectl-cell: ## Build the plugin of kubectl into _out/bin.
 image: build ## Build the image with docker or buildah into _out/images/cell-operator.tar.
 	hack/image.sh Dockerfile . $(IMAGE) $(OUT)/images/cell-operator.tar
 
-.PHONY: elasticell-images
-elasticell-images: ## Build the images of the stand-in for Elasticell.
-	hack/elasticell-images.sh $(OUT)
+.PHONY: standin-images
+standin-images: ## Build the images of the stand-in for Elasticell.
+	hack/standin-images.sh $(OUT)
 
 .PHONY: release
 release: ## Make a release in _out/release. PUSH=ghcr.io/me also publishes its images and charts there.

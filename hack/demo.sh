@@ -20,7 +20,7 @@ REGISTRY=${REGISTRY-}
 STORAGE_CLASS=${STORAGE_CLASS-}
 OUT=$PWD/_out
 VERSION=$(awk '/^appVersion:/ { print $2 }' charts/cell-operator/Chart.yaml)
-ARCHIVES=("$OUT"/images/{cell-operator,elasticell-pd,elasticell-store,elasticell-proxy}.tar)
+ARCHIVES=("$OUT"/images/{cell-operator,standin-pd,standin-cell,standin-proxy}.tar)
 PROXY=demo-proxy.cell.svc:6379
 CLIENTS= # the directory of kubectl and helm, if they had to be built
 
@@ -41,7 +41,7 @@ build_tools() {
 
 build_images() {
 	say "Building the images of the operator and of the stand-in for Elasticell"
-	"${MAKE:-make}" --no-print-directory image elasticell-images
+	"${MAKE:-make}" --no-print-directory image standin-images
 }
 
 # Makes sure that kubectl and helm are on the PATH, and builds them if they are missing.
@@ -93,9 +93,11 @@ up_kind() {
 
 up_existing() {
 	[[ -n $REGISTRY ]] || die "CLUSTER=existing needs images that your nodes can pull. Build and push them:
-    make image elasticell-images
-    for i in cell-operator:$VERSION pd:latest store:latest proxy:latest; do
-        docker tag deepfabric/\$i REGISTRY/\$i && docker push REGISTRY/\$i
+    make image standin-images
+    docker tag deepfabric/cell-operator:$VERSION REGISTRY/cell-operator:$VERSION
+    docker push REGISTRY/cell-operator:$VERSION
+    for i in standin-{pd,cell,proxy}:test; do
+        docker tag cell-operator/\$i REGISTRY/\$i && docker push REGISTRY/\$i
     done
 (without docker, the archives in _out/images can be pushed by skopeo), then say where they are:
     make demo CLUSTER=existing REGISTRY=registry.example.com/me"
@@ -145,13 +147,14 @@ redis() {
 }
 
 install_charts() {
-	local operator=() cluster=(--set allowDeletion=true)
+	local operator=() cluster=(--values tests/elasticell/values.yaml --set allowDeletion=true)
 	if [[ -n $STORAGE_CLASS ]]; then
 		cluster+=(--set "pd.storageClassName=$STORAGE_CLASS,store.storageClassName=$STORAGE_CLASS")
 	fi
 	if [[ -n $REGISTRY ]]; then
 		operator+=(--set "operatorImage=$REGISTRY/cell-operator:$VERSION")
-		cluster+=(--set "pd.image=$REGISTRY/pd:latest,store.image=$REGISTRY/store:latest,proxy.image=$REGISTRY/proxy:latest")
+		cluster+=(--set "pd.image=$REGISTRY/standin-pd:test,store.image=$REGISTRY/standin-cell:test")
+		cluster+=(--set "proxy.image=$REGISTRY/standin-proxy:test")
 	fi
 	chart cell-operator cell-operator cell-admin "${operator[@]}"
 	local begin=$EPOCHREALTIME
@@ -173,9 +176,9 @@ tell() {
 	say "kubectl --namespace=cell get all"
 	kubectl --namespace=cell get all
 	say "A SET and a GET through the Service demo-proxy"
-	redis SET greeting "hello from Elasticell"
+	redis SET greeting "hello from the stand-in"
 	redis GET greeting
-	say "It works. To go on:"
+	say "It works. This cluster runs a stand-in, not Elasticell. To go on:"
 	[[ $CLUSTER == existing ]] || echo "  export KUBECONFIG=$KUBECONFIG"
 	[[ -z $CLIENTS ]] || echo "  export PATH=$CLIENTS:\$PATH"
 	cat <<-NEXT

@@ -26,7 +26,7 @@ model() {
 
 nodes() {
 	on nodes
-	make --no-print-directory image elasticell-images || return 1
+	make --no-print-directory image standin-images || return 1
 	rm -f "$out/rows.jsonl"
 	CELL_E2E=1 CELL_PROOF="$out/rows.jsonl" \
 		go test -C tests -count=1 -timeout=2h -v ./e2e/scenarios | tee "$out/nodes.log" || failed=1

@@ -117,7 +117,7 @@ unit)
 	;;
 all)
 	kubernetes
-	make --no-print-directory image elasticell-images kubectl-cell
+	make --no-print-directory image standin-images kubectl-cell
 	summed all
 	;;
 model-all)

@@ -82,7 +82,8 @@ pd:
   # Use an odd number. An even number survives no more failures than the odd number below it.
   replicas: 3
   # Such as mine/pd:v1, or {repository: mine/pd, tag: v1, pullPolicy: Always}.
-  # Empty: deepfabric/pd:latest.
+  # Empty: deepfabric/pd:latest. The default images of all three components are the names in upstream's
+  # documentation. We could not check whether they exist, or what they contain. See docs/cell-cluster.md#images.
   image:
   # The same as image.pullPolicy. Empty: IfNotPresent.
   imagePullPolicy: ""
@@ -159,7 +160,7 @@ pd:
 store:
   replicas: 3
   # Such as mine/store:v1, or {repository: mine/store, tag: v1, pullPolicy: Always}.
-  # Empty: deepfabric/store:latest.
+  # Empty: deepfabric/cell:latest.
   image:
   # The same as image.pullPolicy. Empty: IfNotPresent.
   imagePullPolicy: ""

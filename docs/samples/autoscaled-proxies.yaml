@@ -13,7 +13,7 @@ spec:
     requests: {storage: 5Gi}
   store:
     replicas: 3
-    image: deepfabric/store:latest
+    image: deepfabric/cell:latest
     requests: {storage: 20Gi}
   proxy:
     image: deepfabric/proxy:latest

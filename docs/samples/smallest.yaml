@@ -14,7 +14,7 @@ spec:
     config: {maxReplicas: 1}
   store:
     replicas: 1
-    image: deepfabric/store:latest
+    image: deepfabric/cell:latest
     requests: {cpu: 100m, memory: 256Mi, storage: 1Gi}
   proxy:
     replicas: 1

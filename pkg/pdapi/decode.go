@@ -188,8 +188,12 @@ func decodeSystem(r request, endpoint string, a answer) (System, error) {
 		system, err = toSystem(wire)
 		return err
 	})
+	system.IsStandIn = a.server == standInServer
 	return system, err
 }
+
+// standInServer is the Server header of the PD in tests/elasticell.
+const standInServer = "cell-operator-standin"
 
 // The names of list elements, for error messages.
 const (

@@ -54,6 +54,8 @@ type answer struct {
 	body   *boundedBody
 	// date is the clock of the server, or zero if the response has no date.
 	date time.Time
+	// server is the Server header.
+	server string
 }
 
 // decoder decodes an answer. Its errors say whether PD refused the request or the answer is invalid.
@@ -133,7 +135,7 @@ func (c *client) send(ctx context.Context, r request, endpoint string, read func
 		return noAnswerError(ctx, r, endpoint, err)
 	}
 	defer resp.Body.Close()
-	a := answer{status: resp.StatusCode, body: newBoundedBody(resp.Body, c.MaxBody)}
+	a := answer{status: resp.StatusCode, body: newBoundedBody(resp.Body, c.MaxBody), server: resp.Header.Get("Server")}
 	if date, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
 		a.date = date
 	}

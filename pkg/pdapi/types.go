@@ -153,6 +153,9 @@ type System struct {
 	OperatorCount            int
 	// StorageCapacity and StorageAvailable are the totals of all Up stores, in bytes.
 	StorageCapacity, StorageAvailable uint64
+	// IsStandIn means that the stand-in for tests has answered, and not Elasticell. It works only with its own stores
+	// and proxies.
+	IsStandIn bool `json:",omitempty"`
 }
 
 // Member is a PD in etcd's membership.

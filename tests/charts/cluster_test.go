@@ -222,7 +222,7 @@ proxy: {image: "localhost:5000/proxy:v3", imagePullSecrets: [{name: other}]}
 	s := c.Spec
 	assert.Equal(t, "storage", c.Labels["team"])
 	assert.Equal(t, "registry.example.com/mirror/mine/pd:latest", s.PD.Image)
-	assert.Equal(t, "registry.example.com/mirror/deepfabric/store:v2", s.Store.Image)
+	assert.Equal(t, "registry.example.com/mirror/deepfabric/cell:v2", s.Store.Image)
 	assert.Equal(t, "registry.example.com/mirror/proxy:v3", s.Proxy.Image, "another registry is replaced")
 	assert.EqualValues(t, "Always", s.PD.ImagePullPolicy)
 	assert.Equal(t, map[string]string{"of": "pd"}, s.PD.Annotations)

@@ -22,6 +22,11 @@ import (
 func TestDefaultInstallation(t *testing.T) {
 	w, demo := ensureDemoCluster(t)
 
+	t.Run("the status says that this is not Elasticell", func(t *testing.T) {
+		assert.True(t, demo.AwaitReady(t).Status.StandIn)
+		demo.AwaitStatusLine(t, "runs a stand-in for tests, not Elasticell")
+	})
+
 	t.Run("everything runs and nothing was restarted", func(t *testing.T) {
 		for component, want := range map[naming.Component]int{naming.PD: 3, naming.Store: 3, naming.Proxy: 2} {
 			pods := demo.Pods(t, component)

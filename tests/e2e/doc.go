@@ -5,7 +5,7 @@
 // Kubernetes for the run and removes it afterwards. The tests run inside the Kubernetes network, so they
 // reach Services and pods as clients do.
 //
-//	make image elasticell-images
+//	make image standin-images
 //	CELL_E2E=1 go test ./e2e/... -p 1
 //
 // Each test sets up everything it needs, so any test can run alone. In order they run faster, because they

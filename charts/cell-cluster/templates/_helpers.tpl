@@ -42,7 +42,8 @@ with what is set for all pods. In: the context and the component. */ -}}
 {{- $image := $own.image | default dict -}}
 {{- if kindIs "map" $image -}}
 {{- $_ := set $own "image.pullPolicy" $image.pullPolicy -}}
-{{- $image = printf "%s:%s" ($image.repository | default (print "deepfabric/" $component)) ($image.tag | default "latest") -}}
+{{- $upstream := print "deepfabric/" (ternary "cell" $component (eq $component "store")) -}}
+{{- $image = printf "%s:%s" ($image.repository | default $upstream) ($image.tag | default "latest") -}}
 {{- end -}}
 {{- $_ := set $own "image" (include "cell-cluster.image" (list (index . 0) $image)) -}}
 {{- range $usual, $name := dict "podAnnotations" "annotations" "podLabels" "labels" "image.pullPolicy" "imagePullPolicy" -}}

@@ -4556,8 +4556,9 @@ spec:
                   the value of the annotation cell.deepfabric.com/approved.
                 type: string
               message:
-                description: Message says in one line what is wrong or, if nothing
-                  is, what the operator is waiting for.
+                description: |-
+                  Message says in one line what is wrong or, if nothing is, what the operator is waiting for. Otherwise it is
+                  empty, unless the cluster runs the stand-in.
                 type: string
               observedGeneration:
                 description: |-
@@ -4745,6 +4746,11 @@ spec:
                     minimum: -2147483648
                     type: integer
                 type: object
+              standIn:
+                description: |-
+                  StandIn is true if the cluster runs the stand-in from the operator's tests, and not Elasticell. The stand-in's
+                  PD says so itself, whatever its image is called.
+                type: boolean
               store:
                 description: Store is the state of the stores.
                 properties:

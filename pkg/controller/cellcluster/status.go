@@ -39,6 +39,7 @@ func ComputeStatus(c *observed.Cluster, r manager.Result, old v1alpha1.CellClust
 	}
 	if c.IsPDAvailable() {
 		s.Bootstrapped = s.Bootstrapped || c.PDState.System.AlreadyBootstrapped
+		s.StandIn = c.PDState.System.IsStandIn
 	}
 	// Before the bootstrap there is no data that a cluster ID could identify.
 	if s.Bootstrapped && s.ClusterID == "" {
@@ -52,6 +53,9 @@ func ComputeStatus(c *observed.Cluster, r manager.Result, old v1alpha1.CellClust
 	s.Phase = clusterPhase(c, r, &s)
 	s.Message = statusMessage(r)
 	setConditions(c, r, &s)
+	if s.StandIn && s.Message == "" {
+		s.Message = "runs a stand-in for tests, not Elasticell"
+	}
 	if s.Phase == v1alpha1.PhaseWaking && isDegradedFor(stallPeriod, c, &s) {
 		s.Phase = v1alpha1.PhaseDegraded // the alert for clusters that do not serve leaves out Waking
 	}

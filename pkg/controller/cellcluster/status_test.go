@@ -385,3 +385,16 @@ func withCellsOn(ids ...uint64) ct.StateModifier {
 		}
 	}
 }
+
+// The status keeps saying that a cluster runs the stand-in while PD does not answer.
+func TestStatusOfStandIn(t *testing.T) {
+	cc := ct.Cluster("demo", ct.Bootstrapped)
+	f, state := ct.Settled(cc), ct.PDState(cc, ct.Stores(3))
+	assert.False(t, ComputeStatus(f.Observe(cc, state), manager.Result{}, cc.Status).StandIn)
+
+	state.System.IsStandIn = true
+	s := ComputeStatus(f.Observe(cc, state), manager.Result{}, cc.Status)
+	assert.True(t, s.StandIn)
+	assert.Equal(t, "runs a stand-in for tests, not Elasticell", s.Message)
+	assert.True(t, ComputeStatus(f.Observe(cc, nil), manager.Result{}, s).StandIn)
+}

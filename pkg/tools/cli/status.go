@@ -37,6 +37,8 @@ type Status struct {
 	Members  []Member `json:"members"`
 	// Cells is nil if PD does not tell.
 	Cells *Cells `json:"cells,omitempty"`
+	// StandIn means that the cluster runs the stand-in for tests, and not Elasticell.
+	StandIn bool `json:"standIn,omitempty"`
 	// Notes say what is missing from this status, and why.
 	Notes []string `json:"notes,omitempty"`
 
@@ -96,6 +98,7 @@ func StatusOf(ctx context.Context, c *capture.Capture, version string) (*Status,
 		Ready:     conditionStatus(recorded, v1alpha1.ConditionReady),
 		Available: conditionStatus(recorded, v1alpha1.ConditionAvailable),
 		Operation: recorded.Operation,
+		StandIn:   recorded.StandIn,
 		Problems:  problems(recorded, e),
 		Members:   members(v),
 		Cells:     countCells(v),

@@ -20,6 +20,9 @@ import (
 func (s *Status) WriteText(w io.Writer) error {
 	b := &strings.Builder{}
 	fmt.Fprintf(b, "Cell cluster %s in namespace %s: %s, %s\n", s.Name, s.Namespace, s.Phase, s.service())
+	if s.StandIn {
+		fmt.Fprintln(b, "This cluster runs a stand-in for tests, not Elasticell. Keep no data in it.")
+	}
 	if o := s.Operation; o != nil {
 		since := ""
 		if o.Since != nil {

@@ -39,7 +39,7 @@ spec:
       syncLog: true
     evictLeaderTimeout: 10m
     evictLeaderTimeoutPolicy: Wait
-    image: deepfabric/store:latest
+    image: deepfabric/cell:latest
     locationLabels:
       zone: topology.kubernetes.io/zone
     nodeSelectorRequired: true

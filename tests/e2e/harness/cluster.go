@@ -41,7 +41,7 @@ func (w *Environment) Cluster(namespace, release, name string) *Cluster {
 // replicas, since each pod keeps the machine busy.
 const SingleMembers = "--set=pd.replicas=1,pd.maxReplicas=1,store.replicas=1,proxy.replicas=1"
 
-// Install installs the chart with its defaults. args are further arguments for helm.
+// Install installs the chart with its defaults and the stand-in's images. args are further arguments for helm.
 func (c *Cluster) Install(t *testing.T, args ...string) {
 	t.Helper()
 	c.runHelm(t, "install", append([]string{"--create-namespace"}, args...))
@@ -57,6 +57,7 @@ func (c *Cluster) runHelm(t *testing.T, verb string, args []string) {
 	t.Helper()
 	c.w.Helm(t, append([]string{
 		verb, c.Release, "charts/cell-cluster", "--namespace=" + c.Namespace, "--set=clusterName=" + c.Name,
+		"--values=tests/elasticell/values.yaml",
 		// All stores report the disk of this machine, and PD places nothing on a store whose disk is 80 %
 		// full.
 		"--set=pd.config.storageThreshold=99",

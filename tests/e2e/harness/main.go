@@ -166,15 +166,15 @@ func findProjectRoot() (string, error) {
 	return "", errors.New("find the project's folder: run this below the folder that holds charts/cell-operator")
 }
 
-// ImageArchives are the files that `make image elasticell-images` writes to _out/images.
-var ImageArchives = []string{"cell-operator.tar", "elasticell-pd.tar", "elasticell-store.tar", "elasticell-proxy.tar"}
+// ImageArchives are the files that `make image standin-images` writes to _out/images.
+var ImageArchives = []string{"cell-operator.tar", "standin-pd.tar", "standin-cell.tar", "standin-proxy.tar"}
 
 func (w *Environment) startKubernetes(ctx context.Context, o Options) error {
 	archives := make([]string, len(ImageArchives))
 	for i, image := range ImageArchives {
 		archives[i] = w.ImageArchivePath(image)
 		if _, err := os.Stat(archives[i]); err != nil {
-			return fmt.Errorf("find images: %w: run `make image elasticell-images` first", err)
+			return fmt.Errorf("find images: %w: run `make image standin-images` first", err)
 		}
 	}
 	if err := w.removeKubernetes(ctx); err != nil {

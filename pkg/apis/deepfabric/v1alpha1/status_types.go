@@ -20,7 +20,8 @@ type CellClusterStatus struct {
 	// +optional
 	Phase Phase `json:"phase,omitempty"`
 
-	// Message says in one line what is wrong or, if nothing is, what the operator is waiting for.
+	// Message says in one line what is wrong or, if nothing is, what the operator is waiting for. Otherwise it is
+	// empty, unless the cluster runs the stand-in.
 	// +optional
 	Message string `json:"message,omitempty"`
 
@@ -39,6 +40,11 @@ type CellClusterStatus struct {
 	// on, no PD may form a new cluster.
 	// +optional
 	Bootstrapped bool `json:"bootstrapped,omitempty"`
+
+	// StandIn is true if the cluster runs the stand-in from the operator's tests, and not Elasticell. The stand-in's
+	// PD says so itself, whatever its image is called.
+	// +optional
+	StandIn bool `json:"standIn,omitempty"`
 
 	// Operation is what the operator is currently doing to the members.
 	// +optional

@@ -28,6 +28,7 @@ type upstreamPanic struct{}
 
 // serveAPI answers requests for /pd/…. A follower forwards them to the leader.
 func (s *Server) serveAPI(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Server", "cell-operator-standin") // so that the status of a cluster can say what it runs
 	defer func() {
 		if caught := recover(); caught != nil {
 			if _, meant := caught.(upstreamPanic); !meant {
