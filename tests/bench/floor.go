@@ -14,6 +14,7 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
+	"github.com/deepfabric/elasticell-operator/pkg/control"
 	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
@@ -56,15 +57,16 @@ func compareWithFloor(count int) func(context.Context, settings) ([]figure, erro
 	}
 }
 
-// createWithoutOperator creates CellClusters and all objects that the operator would create for them, and returns how
+// createWithoutOperator creates CellClusters, applies all objects that the operator would create for them, and returns how
 // long it takes until all pods are ready. Nothing waits for anything else, and nobody writes a status or an event.
 func (r *rig) createWithoutOperator(ctx context.Context, count int) (time.Duration, error) {
 	const workers = 10 // as in the operator
+	controls := control.New(r.kube, r.cells, nil, control.NewConsistencyTracker(time.Now))
 	began := time.Now()
 	group, creating := errgroup.WithContext(ctx)
 	group.SetLimit(workers)
 	for i := range count {
-		group.Go(func() error { return r.createObjects(creating, fmt.Sprintf("many-%d", i)) })
+		group.Go(func() error { return r.createObjects(creating, controls, fmt.Sprintf("many-%d", i)) })
 	}
 	if err := group.Wait(); err != nil {
 		return 0, fmt.Errorf("create objects: %w", err)
@@ -75,9 +77,8 @@ func (r *rig) createWithoutOperator(ctx context.Context, count int) (time.Durati
 	return time.Since(began), err
 }
 
-func (r *rig) createObjects(ctx context.Context, name string) error {
-	options := metav1.CreateOptions{}
-	c, err := r.cells.DeepfabricV1alpha1().CellClusters(namespace).Create(ctx, newCluster(name), options)
+func (r *rig) createObjects(ctx context.Context, controls *control.Controls, name string) error {
+	c, err := r.cells.DeepfabricV1alpha1().CellClusters(namespace).Create(ctx, newCluster(name), metav1.CreateOptions{})
 	if err != nil {
 		return err
 	}
@@ -98,19 +99,19 @@ func (r *rig) createObjects(ctx context.Context, name string) error {
 	store.Spec.Template.Annotations[naming.AnnotationRack] = "rack"
 
 	var errs []error
-	check := func(_ any, err error) { errs = append(errs, err) }
-	check(r.kube.NetworkingV1().NetworkPolicies(namespace).Create(ctx, desired.NetworkPolicy(c, ""), options))
+	check := func(_ bool, err error) { errs = append(errs, err) }
+	check(controls.NetworkPolicyControl.Apply(ctx, desired.NetworkPolicy(c, ""), nil))
 	for _, component := range naming.Components() {
 		for _, s := range desired.Services(c, component) {
-			check(r.kube.CoreV1().Services(namespace).Create(ctx, s, options))
+			check(controls.ServiceControl.Apply(ctx, s, nil))
 		}
 		for _, b := range desired.PodDisruptionBudgets(c, component) {
-			check(r.kube.PolicyV1().PodDisruptionBudgets(namespace).Create(ctx, b, options))
+			check(controls.PDBControl.Apply(ctx, b, nil))
 		}
 	}
-	check(r.kube.CoreV1().ConfigMaps(namespace).Create(ctx, start, options))
-	check(r.kube.AppsV1().StatefulSets(namespace).Create(ctx, pd, options))
-	check(r.kube.AppsV1().StatefulSets(namespace).Create(ctx, store, options))
-	check(r.kube.AppsV1().Deployments(namespace).Create(ctx, proxy, options))
+	check(controls.ConfigMapControl.Apply(ctx, start, nil))
+	check(controls.StatefulSetControl.Apply(ctx, pd, nil))
+	check(controls.StatefulSetControl.Apply(ctx, store, nil))
+	check(controls.DeploymentControl.Apply(ctx, proxy, nil))
 	return errors.Join(errs...)
 }

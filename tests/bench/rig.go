@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"time"
 
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
@@ -40,7 +41,11 @@ type rig struct {
 	errs    []error
 }
 
-const nodeCount = 5
+const (
+	nodeCount = 5
+	// newDefinitionPeriod is how long the API server delays each creation of a new CRD's objects by two seconds.
+	newDefinitionPeriod = 5 * time.Second
+)
 
 // newRig starts a rig. The caller must call close.
 func newRig(ctx context.Context, s settings) (_ *rig, err error) {
@@ -83,7 +88,7 @@ func newRig(ctx context.Context, s settings) (_ *rig, err error) {
 	if r.clusters, err = watchClusters(playing, r.cells, r.kube); err != nil {
 		return nil, err
 	}
-	return r, nil
+	return r, sleep(ctx, newDefinitionPeriod)
 }
 
 func (r *rig) close() error {
