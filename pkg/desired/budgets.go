@@ -41,10 +41,14 @@ func disruptionBudget(c *v1alpha1.CellCluster, component naming.Component, name 
 		ObjectMeta: objectMeta(c, name, component),
 		Spec: policyv1.PodDisruptionBudgetSpec{
 			MaxUnavailable:             &limit,
-			Selector:                   labelSelector(c, component),
+			Selector:                   &metav1.LabelSelector{MatchLabels: workloadLabel(c, component)},
 			UnhealthyPodEvictionPolicy: &policy,
 		},
 	}
+}
+
+func workloadLabel(c *v1alpha1.CellCluster, component naming.Component) map[string]string {
+	return map[string]string{naming.LabelWorkload: naming.Workload(c.Name, component)}
 }
 
 // unhealthyPodEvictionPolicy decides when a pod that is not ready may be evicted. Its PD or store may still

@@ -49,10 +49,12 @@ func containerPort(name string, number int32) corev1.ContainerPort {
 	return corev1.ContainerPort{Name: name, ContainerPort: number, Protocol: corev1.ProtocolTCP}
 }
 
-// mergeMaps returns the entries of both maps. Entries of over take precedence.
-func mergeMaps(base, over map[string]string) map[string]string {
-	out := make(map[string]string, len(base)+len(over))
+// mergeMaps returns the entries of all maps. Entries of later maps take precedence.
+func mergeMaps(base map[string]string, over ...map[string]string) map[string]string {
+	out := make(map[string]string, len(base))
 	maps.Copy(out, base)
-	maps.Copy(out, over)
+	for _, m := range over {
+		maps.Copy(out, m)
+	}
 	return out
 }

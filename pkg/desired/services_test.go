@@ -129,7 +129,7 @@ func TestPodDisruptionBudgets(t *testing.T) {
 		budgets := PodDisruptionBudgets(smallCluster(t), component)
 		require.Len(t, budgets, 1)
 		assert.Equal(t, 1, budgets[0].Spec.MaxUnavailable.IntValue())
-		assert.Equal(t, naming.SelectorLabels("demo", component), budgets[0].Spec.Selector.MatchLabels)
+		assert.Equal(t, map[string]string{naming.LabelWorkload: "demo-" + string(component)}, budgets[0].Spec.Selector.MatchLabels)
 		assert.EqualValues(t, unhealthy, *budgets[0].Spec.UnhealthyPodEvictionPolicy)
 	}
 	single := smallCluster(t)
@@ -151,7 +151,7 @@ func TestStoreDisruptionBudgets(t *testing.T) {
 		"may go": {map[string]string{naming.LabelEvictable: "true"}, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			pod := naming.Labels("demo", naming.Store)
+			pod := podTemplates(t, smallCluster(t))[naming.Store].Labels
 			maps.Copy(pod, test.labels)
 			var covered []*policyv1.PodDisruptionBudget
 			for _, b := range budgets {

@@ -52,6 +52,10 @@ const (
 	// LabelClusterID is the ID of PD's cluster.
 	LabelClusterID = prefix + "cluster-id"
 
+	// LabelWorkload is the name of a pod's StatefulSet or Deployment. PDBs select pods by this label alone: for each
+	// change of a pod, kube-controller-manager parses the selectors of all PDBs in the namespace.
+	LabelWorkload = prefix + "workload"
+
 	// LabelEvictable is set on the store pods while one of them may be evicted from its node.
 	LabelEvictable = prefix + "evictable"
 

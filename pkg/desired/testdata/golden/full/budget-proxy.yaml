@@ -17,9 +17,7 @@ spec:
   maxUnavailable: 1
   selector:
     matchLabels:
-      app.kubernetes.io/component: proxy
-      app.kubernetes.io/instance: cache
-      app.kubernetes.io/name: elasticell
+      cell.deepfabric.com/workload: cache-proxy
   unhealthyPodEvictionPolicy: AlwaysAllow
 status:
   currentHealthy: 0

@@ -20,9 +20,7 @@ spec:
     - key: cell.deepfabric.com/evictable
       operator: DoesNotExist
     matchLabels:
-      app.kubernetes.io/component: store
-      app.kubernetes.io/instance: cache
-      app.kubernetes.io/name: elasticell
+      cell.deepfabric.com/workload: cache-store
   unhealthyPodEvictionPolicy: IfHealthyBudget
 status:
   currentHealthy: 0

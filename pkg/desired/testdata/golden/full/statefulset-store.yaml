@@ -30,7 +30,7 @@ spec:
     metadata:
       annotations:
         cell.deepfabric.com/heartbeat: 10s
-        cell.deepfabric.com/restart-hash: ce8f2ee33a379dbaa364
+        cell.deepfabric.com/restart-hash: 11c3384311a0d0779605
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: launcher
         kubectl.kubernetes.io/default-container: store
         team: store-team
@@ -39,6 +39,7 @@ spec:
         app.kubernetes.io/instance: cache
         app.kubernetes.io/managed-by: cell-operator
         app.kubernetes.io/name: elasticell
+        cell.deepfabric.com/workload: cache-store
         tier: store-tier
     spec:
       affinity:

@@ -17,9 +17,7 @@ spec:
   maxUnavailable: 1
   selector:
     matchLabels:
-      app.kubernetes.io/component: pd
-      app.kubernetes.io/instance: demo
-      app.kubernetes.io/name: elasticell
+      cell.deepfabric.com/workload: demo-pd
   unhealthyPodEvictionPolicy: IfHealthyBudget
 status:
   currentHealthy: 0

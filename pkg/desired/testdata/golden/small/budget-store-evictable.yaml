@@ -20,9 +20,7 @@ spec:
     - key: cell.deepfabric.com/evictable
       operator: Exists
     matchLabels:
-      app.kubernetes.io/component: store
-      app.kubernetes.io/instance: demo
-      app.kubernetes.io/name: elasticell
+      cell.deepfabric.com/workload: demo-store
   unhealthyPodEvictionPolicy: IfHealthyBudget
 status:
   currentHealthy: 0

@@ -29,7 +29,7 @@ spec:
   template:
     metadata:
       annotations:
-        cell.deepfabric.com/restart-hash: d6c8d8f42ffedde25b1c
+        cell.deepfabric.com/restart-hash: 199d46b44b44c7640fd8
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: launcher,config
         kubectl.kubernetes.io/default-container: proxy
       labels:
@@ -37,6 +37,7 @@ spec:
         app.kubernetes.io/instance: demo
         app.kubernetes.io/managed-by: cell-operator
         app.kubernetes.io/name: elasticell
+        cell.deepfabric.com/workload: demo-proxy
     spec:
       automountServiceAccountToken: false
       containers:

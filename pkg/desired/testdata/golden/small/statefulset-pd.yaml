@@ -29,7 +29,7 @@ spec:
   template:
     metadata:
       annotations:
-        cell.deepfabric.com/restart-hash: 33a614b68d2e3114ae73
+        cell.deepfabric.com/restart-hash: 825c17204da2866398b8
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: launcher
         kubectl.kubernetes.io/default-container: pd
       labels:
@@ -37,6 +37,7 @@ spec:
         app.kubernetes.io/instance: demo
         app.kubernetes.io/managed-by: cell-operator
         app.kubernetes.io/name: elasticell
+        cell.deepfabric.com/workload: demo-pd
     spec:
       automountServiceAccountToken: false
       containers:

@@ -30,7 +30,7 @@ spec:
     metadata:
       annotations:
         cell.deepfabric.com/heartbeat: 5s
-        cell.deepfabric.com/restart-hash: 5b79443a500def15ddcb
+        cell.deepfabric.com/restart-hash: 1ae6f7af8bf5ccb82092
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: launcher
         kubectl.kubernetes.io/default-container: store
       labels:
@@ -38,6 +38,7 @@ spec:
         app.kubernetes.io/instance: demo
         app.kubernetes.io/managed-by: cell-operator
         app.kubernetes.io/name: elasticell
+        cell.deepfabric.com/workload: demo-store
     spec:
       automountServiceAccountToken: false
       containers:

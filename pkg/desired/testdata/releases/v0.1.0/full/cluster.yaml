@@ -16,6 +16,11 @@ spec:
     whenDeleted: Delete
   timezone: Asia/Shanghai
   paused: true
+  suspend: true
+  updatePolicy:
+    mode: Manual
+    windows:
+      - {schedule: 0 2 * * SAT, duration: 4h, timezone: Europe/Berlin}
   launcherImage: launcher:2
   networkPolicy:
     enabled: true
@@ -109,6 +114,7 @@ spec:
       cellHeartbeatInterval: 3s
       raftTickInterval: 200ms
       peerDownTime: 10m
+      metrics: true
     locationLabels: {zone: example.com/zone, rack: example.com/rack}
     evictLeaderTimeoutPolicy: Proceed
     topologyKeys: [example.com/room, kubernetes.io/hostname]

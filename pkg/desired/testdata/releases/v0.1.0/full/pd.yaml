@@ -1,6 +1,6 @@
 metadata:
   annotations:
-    cell.deepfabric.com/restart-hash: 834489bebe95fb37b380
+    cell.deepfabric.com/restart-hash: 073c7dff83a9a5fe5e0a
     cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: launcher
     kubectl.kubernetes.io/default-container: pd
     team: pd-team
@@ -9,6 +9,7 @@ metadata:
     app.kubernetes.io/instance: cache
     app.kubernetes.io/managed-by: cell-operator
     app.kubernetes.io/name: elasticell
+    cell.deepfabric.com/workload: cache-pd
     tier: pd-tier
 spec:
   affinity:

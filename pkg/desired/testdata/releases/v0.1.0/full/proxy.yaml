@@ -1,6 +1,6 @@
 metadata:
   annotations:
-    cell.deepfabric.com/restart-hash: 09840a756f043ddbad57
+    cell.deepfabric.com/restart-hash: ca78a0a3b032c90abb9b
     cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: launcher,config,gateway
     kubectl.kubernetes.io/default-container: proxy
     team: proxy-team
@@ -9,6 +9,7 @@ metadata:
     app.kubernetes.io/instance: cache
     app.kubernetes.io/managed-by: cell-operator
     app.kubernetes.io/name: elasticell
+    cell.deepfabric.com/workload: cache-proxy
     tier: proxy-tier
 spec:
   affinity:

@@ -1,7 +1,7 @@
 metadata:
   annotations:
     cell.deepfabric.com/heartbeat: 10s
-    cell.deepfabric.com/restart-hash: 9ab636b0e26fc990d47e
+    cell.deepfabric.com/restart-hash: 11c3384311a0d0779605
     cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: launcher
     kubectl.kubernetes.io/default-container: store
     team: store-team
@@ -10,6 +10,7 @@ metadata:
     app.kubernetes.io/instance: cache
     app.kubernetes.io/managed-by: cell-operator
     app.kubernetes.io/name: elasticell
+    cell.deepfabric.com/workload: cache-store
     tier: store-tier
 spec:
   affinity:
@@ -30,7 +31,9 @@ spec:
         topologyKey: kubernetes.io/hostname
   automountServiceAccountToken: false
   containers:
-  - command:
+  - args:
+    - --metrics=:9121
+    command:
     - /launcher/cell-launcher
     - store
     env:
@@ -82,6 +85,10 @@ spec:
             "-limit-peer-down=600",
             "-capacity-cell=128",
             "-log-level=warn",
+            "-metric-address=127.0.0.1:9121",
+            "-interval-metric-sync=10",
+            "-metric-job=elasticell",
+            "-metric-instance=${POD_NAME}",
             "-extra=$$$$(POD_NAME) $$(POD_NAME)"
           ],
           "dataDir": "/var/lib/cell/data",
@@ -94,6 +101,9 @@ spec:
     ports:
     - containerPort: 10700
       name: link
+      protocol: TCP
+    - containerPort: 9121
+      name: metrics
       protocol: TCP
     readinessProbe:
       exec:

@@ -1,6 +1,6 @@
 metadata:
   annotations:
-    cell.deepfabric.com/restart-hash: 33a614b68d2e3114ae73
+    cell.deepfabric.com/restart-hash: 825c17204da2866398b8
     cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: launcher
     kubectl.kubernetes.io/default-container: pd
   labels:
@@ -8,6 +8,7 @@ metadata:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: cell-operator
     app.kubernetes.io/name: elasticell
+    cell.deepfabric.com/workload: demo-pd
 spec:
   automountServiceAccountToken: false
   containers:

@@ -1,7 +1,7 @@
 metadata:
   annotations:
     cell.deepfabric.com/heartbeat: 5s
-    cell.deepfabric.com/restart-hash: 5b79443a500def15ddcb
+    cell.deepfabric.com/restart-hash: 1ae6f7af8bf5ccb82092
     cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: launcher
     kubectl.kubernetes.io/default-container: store
   labels:
@@ -9,6 +9,7 @@ metadata:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: cell-operator
     app.kubernetes.io/name: elasticell
+    cell.deepfabric.com/workload: demo-store
 spec:
   automountServiceAccountToken: false
   containers:
