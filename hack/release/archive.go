@@ -9,6 +9,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -24,10 +25,11 @@ type file struct {
 	data []byte
 }
 
-// packTar packs files in the given order, all with the same time.
-func packTar(files []file, modified time.Time) ([]byte, error) {
+// packTarGz packs files in the given order, all with the same time.
+func packTarGz(files []file, modified time.Time) ([]byte, error) {
 	var b bytes.Buffer
-	w := tar.NewWriter(&b)
+	compressed := gzip.NewWriter(&b)
+	w := tar.NewWriter(compressed)
 	for _, f := range files {
 		header := &tar.Header{Typeflag: tar.TypeReg, Name: f.name, Mode: f.mode, Size: int64(len(f.data)), ModTime: modified}
 		if err := w.WriteHeader(header); err != nil {
@@ -37,13 +39,13 @@ func packTar(files []file, modified time.Time) ([]byte, error) {
 			return nil, fmt.Errorf("pack %s: %w", f.name, err)
 		}
 	}
-	if err := w.Close(); err != nil {
+	if err := errors.Join(w.Close(), compressed.Close()); err != nil {
 		return nil, fmt.Errorf("end the archive: %w", err)
 	}
 	return b.Bytes(), nil
 }
 
-// packZip is packTar for Windows.
+// packZip is packTarGz for Windows.
 func packZip(files []file, modified time.Time) ([]byte, error) {
 	var b bytes.Buffer
 	w := zip.NewWriter(&b)
@@ -60,18 +62,6 @@ func packZip(files []file, modified time.Time) ([]byte, error) {
 	}
 	if err := w.Close(); err != nil {
 		return nil, fmt.Errorf("end the archive: %w", err)
-	}
-	return b.Bytes(), nil
-}
-
-func compress(data []byte) ([]byte, error) {
-	var b bytes.Buffer
-	w := gzip.NewWriter(&b)
-	if _, err := w.Write(data); err != nil {
-		return nil, fmt.Errorf("compress: %w", err)
-	}
-	if err := w.Close(); err != nil {
-		return nil, fmt.Errorf("compress: %w", err)
 	}
 	return b.Bytes(), nil
 }

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+	v1 "github.com/google/go-containerregistry/pkg/v1"
 	olm "github.com/operator-framework/api/pkg/operators/v1alpha1"
 	"helm.sh/helm/v4/pkg/chart/common"
 	chart "helm.sh/helm/v4/pkg/chart/v2"
@@ -33,9 +33,9 @@ var bundleLabels = map[string]string{
 	"operators.operatorframework.io.bundle.channel.default.v1": "stable",
 }
 
-// addBundle writes the bundle for OLM into a folder, and adds it to the layout as an image. image is the operator's
+// addBundle writes the bundle for OLM into a folder, and adds it as an image. image is the operator's
 // image with its digest.
-func (r *release) addBundle(l *layout, operator, cluster *chart.Chart, image string) error {
+func (r *release) addBundle(operator, cluster *chart.Chart, image string) error {
 	objects, err := r.bundleObjects(operator, cluster, image)
 	if err != nil {
 		return err
@@ -56,15 +56,8 @@ func (r *release) addBundle(l *layout, operator, cluster *chart.Chart, image str
 			return fmt.Errorf("write it: %w", err)
 		}
 	}
-	d, err := l.addContainer(files, ocispec.Image{
-		Created: &r.created, Platform: ocispec.Platform{OS: "linux", Architecture: "amd64"},
-		Config: ocispec.ImageConfig{Labels: bundleLabels},
-	})
-	if err != nil {
-		return err
-	}
-	l.tag(d, operatorName+"-bundle:"+r.version)
-	return nil
+	r.images[operatorName+"-bundle:"+r.version], err = r.newImage(files, "amd64", v1.Config{Labels: bundleLabels})
+	return err
 }
 
 // targetNamespaces holds the namespaces that OLM has chosen, separated by commas. It is empty for all.

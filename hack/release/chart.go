@@ -13,16 +13,13 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
-	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 	"helm.sh/helm/v4/pkg/chart/common"
 	"helm.sh/helm/v4/pkg/chart/common/util"
 	chart "helm.sh/helm/v4/pkg/chart/v2"
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
 	"helm.sh/helm/v4/pkg/engine"
-	"helm.sh/helm/v4/pkg/registry"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 )
@@ -30,35 +27,17 @@ import (
 // sourceImage is the operator's image in the source tree of the charts. A released chart names the released image.
 const sourceImage = "deepfabric/" + operatorName
 
-// addChart packs a chart for helm, and adds it to the layout.
-func (r *release) addChart(l *layout, name string) (*chart.Chart, error) {
+const clusterChart = "cell-cluster"
+
+// writeChart packs a chart for helm.
+func (r *release) writeChart(name string) (*chart.Chart, error) {
 	c, err := r.loadChart(name)
 	if err != nil {
 		return nil, err
 	}
-	archive, err := chartutil.Save(c, r.out)
-	if err != nil {
+	if _, err := chartutil.Save(c, r.out); err != nil {
 		return nil, fmt.Errorf("save it: %w", err)
 	}
-	data, err := os.ReadFile(archive)
-	if err != nil {
-		return nil, fmt.Errorf("read it back: %w", err)
-	}
-	d, err := l.addArtifact(artifact{
-		configType: registry.ConfigMediaType, config: c.Metadata,
-		layerType: registry.ChartLayerMediaType, layer: data,
-		annotations: map[string]string{
-			ocispec.AnnotationTitle:       c.Metadata.Name,
-			ocispec.AnnotationVersion:     c.Metadata.Version,
-			ocispec.AnnotationDescription: c.Metadata.Description,
-			ocispec.AnnotationSource:      c.Metadata.Home,
-			ocispec.AnnotationCreated:     r.created.Format(time.RFC3339),
-		},
-	})
-	if err != nil {
-		return nil, err
-	}
-	l.tag(d, "charts/"+name+":"+c.Metadata.Version)
 	return c, nil
 }
 

@@ -6,56 +6,102 @@ package main
 import (
 	"bytes"
 	"debug/elf"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
 
-	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/empty"
+	"github.com/google/go-containerregistry/pkg/v1/mutate"
+	"github.com/google/go-containerregistry/pkg/v1/tarball"
+	"github.com/google/go-containerregistry/pkg/v1/types"
 )
 
 // operatorName is the name of the operator's image, chart and OLM package.
 const operatorName = "cell-operator"
 
-// imageConfig is the configuration of the operator's image. The Dockerfile, by which `make image` builds the image
-// for this machine, says the same.
-var imageConfig = ocispec.ImageConfig{
-	User:       "65532:65532",
-	Entrypoint: []string{"/cell-controller-manager"},
-	Labels: map[string]string{
-		ocispec.AnnotationTitle:       operatorName,
-		ocispec.AnnotationDescription: "Runs Elasticell clusters on Kubernetes",
-		ocispec.AnnotationSource:      home,
-		ocispec.AnnotationLicenses:    "Apache-2.0",
-	},
+var dockerLabel = regexp.MustCompile(`([\w.]+)="([^"]*)"`)
+
+// parseDockerfile returns the configuration of the operator's image. The Dockerfile is its only definition.
+func parseDockerfile(text string) (config v1.Config, err error) {
+	config.Labels = map[string]string{}
+	for line := range strings.Lines(strings.ReplaceAll(text, "\\\n", " ")) {
+		line = strings.TrimSpace(line)
+		switch instruction, rest, _ := strings.Cut(line, " "); {
+		case line == "", line[0] == '#', line == "FROM scratch", line == "COPY _out/image/ /":
+		case instruction == "LABEL":
+			for _, label := range dockerLabel.FindAllStringSubmatch(rest, -1) {
+				config.Labels[label[1]] = label[2]
+			}
+		case instruction == "USER":
+			config.User = rest
+		case instruction == "ENTRYPOINT" && json.Unmarshal([]byte(rest), &config.Entrypoint) == nil:
+		default:
+			return config, fmt.Errorf("a release cannot follow %q in the Dockerfile; extend parseDockerfile", line)
+		}
+	}
+	return config, nil
 }
 
 // machines are the architectures of the image.
 var machines = map[string]elf.Machine{"amd64": elf.EM_X86_64, "arm64": elf.EM_AARCH64}
 
 // addImage adds the operator's image for all architectures. It returns the image's name with its digest.
-func (r *release) addImage(l *layout) (string, error) {
-	index := newIndex()
-	index.Annotations = imageConfig.Labels
-	for _, architecture := range []string{"amd64", "arm64"} {
+func (r *release) addImage() (string, error) {
+	dockerfile, err := os.ReadFile(filepath.Join(r.source, "Dockerfile"))
+	if err != nil {
+		return "", err
+	}
+	config, err := parseDockerfile(string(dockerfile))
+	if err != nil {
+		return "", err
+	}
+	index := mutate.Annotations(empty.Index, config.Labels).(v1.ImageIndex)
+	for _, architecture := range slices.Sorted(maps.Keys(machines)) {
 		programs, err := readPrograms(filepath.Join(r.programs, "linux-"+architecture, "image"), architecture)
 		if err != nil {
 			return "", err
 		}
-		platform := ocispec.Platform{OS: "linux", Architecture: architecture}
-		d, err := l.addContainer(programs, ocispec.Image{Created: &r.created, Platform: platform, Config: imageConfig})
+		image, err := r.newImage(programs, architecture, config)
 		if err != nil {
 			return "", err
 		}
-		d.Platform = &platform
-		index.Manifests = append(index.Manifests, d)
+		index = mutate.AppendManifests(index, mutate.IndexAddendum{
+			Add: image, Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: "linux", Architecture: architecture}},
+		})
 	}
-	d, err := l.addJSON(index.MediaType, index)
+	r.images[operatorName+":"+r.version] = index
+	digest, err := index.Digest()
+	return fmt.Sprintf("%s/%s@%s", r.registry, operatorName, digest), err
+}
+
+// newImage returns an image that consists of the given files.
+func (r *release) newImage(files []file, architecture string, config v1.Config) (v1.Image, error) {
+	archive, err := packTarGz(files, r.created)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	l.tag(d, operatorName+":"+r.version)
-	return fmt.Sprintf("%s/%s@%s", r.registry, operatorName, d.Digest), nil
+	open := func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(archive)), nil }
+	layer, err := tarball.LayerFromOpener(open, tarball.WithMediaType(types.OCILayer))
+	if err != nil {
+		return nil, err
+	}
+	base := mutate.ConfigMediaType(mutate.MediaType(empty.Image, types.OCIManifestSchema1), types.OCIConfigJSON)
+	base, err = mutate.ConfigFile(base, &v1.ConfigFile{
+		OS: "linux", Architecture: architecture, Created: v1.Time{Time: r.created},
+		RootFS: v1.RootFS{Type: "layers"}, Config: config,
+	})
+	if err != nil {
+		return nil, err
+	}
+	return mutate.AppendLayers(base, layer)
 }
 
 // readPrograms reads all programs in a folder.

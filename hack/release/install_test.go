@@ -6,8 +6,6 @@ package main
 import (
 	"archive/tar"
 	"bytes"
-	"compress/gzip"
-	"encoding/json"
 	"io"
 	"log"
 	"net/http/httptest"
@@ -17,8 +15,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-containerregistry/pkg/crane"
 	registryserver "github.com/google/go-containerregistry/pkg/registry"
-	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"helm.sh/helm/v4/pkg/chart/common"
@@ -26,8 +26,6 @@ import (
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	helmregistry "helm.sh/helm/v4/pkg/registry"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"oras.land/oras-go/v2"
-	"oras.land/oras-go/v2/content"
 )
 
 // TestInstallFromRegistry publishes a release to a registry on this machine. It then does what users and their nodes do.
@@ -37,7 +35,7 @@ func TestInstallFromRegistry(t *testing.T) {
 	registry := strings.TrimPrefix(server.URL, "http://") + "/mirror"
 	r := writeRelease(t, source, registry)
 	t.Setenv("DOCKER_CONFIG", t.TempDir())
-	require.NoError(t, pushLayout(t.Context(), filepath.Join(r.out, layoutFolder), registry))
+	require.NoError(t, r.push(t.Context()))
 
 	chartVersion := strings.TrimPrefix(r.version, "v")
 	operator := pullChart(t, registry+"/charts/cell-operator:"+chartVersion)
@@ -106,21 +104,12 @@ func operatorImage(t *testing.T, objects []*unstructured.Unstructured) string {
 // pullImage returns the files of an image for an architecture.
 func pullImage(t *testing.T, name, architecture string) []file {
 	t.Helper()
-	repository, err := newRepository(name)
+	image, err := crane.Pull(name, crane.WithPlatform(&v1.Platform{OS: "linux", Architecture: architecture}))
 	require.NoError(t, err)
-	options := oras.DefaultFetchBytesOptions
-	options.TargetPlatform = &ocispec.Platform{OS: "linux", Architecture: architecture}
-	_, text, err := oras.FetchBytes(t.Context(), repository, repository.Reference.Reference, options)
-	require.NoError(t, err)
-	var manifest ocispec.Manifest
-	require.NoError(t, json.Unmarshal(text, &manifest))
-	require.Len(t, manifest.Layers, 1)
-	layer, err := content.FetchAll(t.Context(), repository, manifest.Layers[0])
-	require.NoError(t, err)
-	unzipped, err := gzip.NewReader(bytes.NewReader(layer))
-	require.NoError(t, err)
+	contents := mutate.Extract(image)
+	defer contents.Close()
 	var files []file
-	for archive := tar.NewReader(unzipped); ; {
+	for archive := tar.NewReader(contents); ; {
 		header, err := archive.Next()
 		if err == io.EOF {
 			require.NotEmpty(t, files)

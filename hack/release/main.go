@@ -23,6 +23,7 @@ type release struct {
 	source   string    // root of the source tree
 	programs string    // programs in folders such as linux-amd64/image and darwin-arm64/plugin
 	out      string
+	images   images
 }
 
 func main() {
@@ -40,7 +41,7 @@ func main() {
 	defer stop()
 	err := r.write()
 	if err == nil && *push {
-		err = pushLayout(ctx, filepath.Join(r.out, layoutFolder), r.registry)
+		err = r.push(ctx)
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "release:", err)
@@ -50,26 +51,23 @@ func main() {
 
 // write writes the release to its folder.
 func (r *release) write() error {
-	l, err := newLayout(filepath.Join(r.out, layoutFolder))
-	if err != nil {
-		return err
-	}
-	image, err := r.addImage(l)
+	r.images = images{}
+	image, err := r.addImage()
 	if err != nil {
 		return fmt.Errorf("make the image: %w", err)
 	}
-	operator, err := r.addChart(l, operatorName)
+	operator, err := r.writeChart(operatorName)
 	if err != nil {
 		return fmt.Errorf("pack the chart %s: %w", operatorName, err)
 	}
-	cluster, err := r.addChart(l, "cell-cluster")
+	cluster, err := r.writeChart(clusterChart)
 	if err != nil {
 		return fmt.Errorf("pack the chart cell-cluster: %w", err)
 	}
-	if err := r.addBundle(l, operator, cluster, image); err != nil {
+	if err := r.addBundle(operator, cluster, image); err != nil {
 		return fmt.Errorf("make the bundle for OLM: %w", err)
 	}
-	if err := l.writeIndex(); err != nil {
+	if err := r.images.write(filepath.Join(r.out, "oci")); err != nil {
 		return err
 	}
 	if err := r.writePlugins(); err != nil {

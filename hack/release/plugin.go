@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"sigs.k8s.io/yaml"
 )
@@ -94,12 +93,4 @@ func (r *release) writePlugin(path string, license []byte) (platform, error) {
 	p.URI = fmt.Sprintf("%s/releases/download/%s/%s", home, r.version, name)
 	p.SHA256 = fmt.Sprintf("%x", sha256.Sum256(archive))
 	return p, nil
-}
-
-func packTarGz(files []file, modified time.Time) ([]byte, error) {
-	archive, err := packTar(files, modified)
-	if err != nil {
-		return nil, err
-	}
-	return compress(archive)
 }

@@ -92,7 +92,7 @@ func TestSameBytes(t *testing.T) {
 	want := writeRelease(t, source, "ghcr.io/deepfabric").read(t, checksumsFile)
 	assert.Greater(t, strings.Count(want, "\n"), 15)
 	copied := t.TempDir()
-	require.NoError(t, exec.Command("cp", "-r", source+"/charts", source+"/docs", source+"/LICENSE", copied).Run())
+	require.NoError(t, exec.Command("cp", "-r", source+"/charts", source+"/docs", source+"/LICENSE", source+"/Dockerfile", copied).Run())
 	synctest.Test(t, func(t *testing.T) {
 		assert.Equal(t, want, writeRelease(t, copied, "ghcr.io/deepfabric").read(t, checksumsFile))
 	})

@@ -4,7 +4,6 @@
 package main
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,15 +15,18 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// TestImageIsThatOfDockerfile compares the released image with what `make image` builds.
-func TestImageIsThatOfDockerfile(t *testing.T) {
+func TestParseDockerfile(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(source, "Dockerfile"))
 	require.NoError(t, err)
-	for name, value := range imageConfig.Labels {
-		assert.Contains(t, string(text), fmt.Sprintf("%s=%q", name, value))
-	}
-	assert.Contains(t, string(text), "\nUSER "+imageConfig.User+"\n")
-	assert.Contains(t, string(text), fmt.Sprintf("\nENTRYPOINT [%q]\n", imageConfig.Entrypoint[0]))
+	config, err := parseDockerfile(string(text))
+	require.NoError(t, err)
+	assert.Equal(t, "65532:65532", config.User)
+	assert.Equal(t, []string{"/cell-controller-manager"}, config.Entrypoint)
+	assert.Len(t, config.Labels, 4)
+	assert.Equal(t, home, config.Labels["org.opencontainers.image.source"])
+
+	_, err = parseDockerfile(string(text) + "ENV TZ=UTC\n")
+	assert.ErrorContains(t, err, `cannot follow "ENV TZ=UTC"`)
 }
 
 // TestArtifactHubKnowsCRD compares the chart's description of the CRD with the CRD.
