@@ -109,8 +109,8 @@ func TestDecideRepair(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			got := ""
-			v := clusterWithStores(t, test.pods...)
-			if p := manager.DecideRepair(v, &v.Store); p != nil {
+			c := clusterWithStores(t, test.pods...)
+			if p := manager.DecideRepair(c, &c.Store); p != nil {
 				got = p.Name
 			}
 			assert.Equal(t, test.want, got)
@@ -118,29 +118,29 @@ func TestDecideRepair(t *testing.T) {
 	}
 	t.Run("its volume would go with it", func(t *testing.T) {
 		for _, mark := range []string{"", naming.AnnotationReplacing} {
-			f, c := NewFakeDependencies(), Cluster("demo")
-			applyStoreSet(t, f, c, LauncherImage)
-			f.Add(storePod(0, crashing, Outdated), Claim(c, naming.Store, 0, func(claim *corev1.PersistentVolumeClaim) {
+			f, cc := NewFakeDependencies(), Cluster("demo")
+			applyStoreSet(t, f, cc, LauncherImage)
+			f.Add(storePod(0, crashing, Outdated), Claim(cc, naming.Store, 0, func(claim *corev1.PersistentVolumeClaim) {
 				now := metav1.NewTime(Now())
 				claim.DeletionTimestamp, claim.Annotations = &now, map[string]string{mark: "7"}
 			}))
-			v := f.Observe(c, nil)
-			assert.Nil(t, manager.DecideRepair(v, &v.Store), mark)
+			c := f.Observe(cc, nil)
+			assert.Nil(t, manager.DecideRepair(c, &c.Store), mark)
 		}
 	})
 	t.Run("a pod that a dead node holds keeps none", func(t *testing.T) {
 		f := NewFakeDependencies(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "a"}, Status: corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionUnknown}}}})
 		applyStoreSet(t, f, Cluster("demo"), LauncherImage)
 		f.Add(storePod(0, Ready), storePod(1, Ready, OnNode("a"), Terminating), storePod(2, crashing, Outdated))
-		v := f.Observe(Cluster("demo"), nil)
-		v.Now = v.Now.Add(time.Hour)
-		require.NotNil(t, manager.DecideRepair(v, &v.Store))
-		assert.Equal(t, "demo-store-2", manager.DecideRepair(v, &v.Store).Name)
+		c := f.Observe(Cluster("demo"), nil)
+		c.Now = c.Now.Add(time.Hour)
+		require.NotNil(t, manager.DecideRepair(c, &c.Store))
+		assert.Equal(t, "demo-store-2", manager.DecideRepair(c, &c.Store).Name)
 	})
 	t.Run("without a StatefulSet nothing is older", func(t *testing.T) {
 		f := NewFakeDependencies(storePod(0, crashing, Outdated))
-		v := f.Observe(Cluster("demo"), nil)
-		assert.Nil(t, manager.DecideRepair(v, &v.Store))
+		c := f.Observe(Cluster("demo"), nil)
+		assert.Nil(t, manager.DecideRepair(c, &c.Store))
 	})
 }
 
@@ -167,22 +167,22 @@ func TestRepairWhileUpdatesAreHeld(t *testing.T) {
 		"it keeps crashing":                     {worked(5, ended), false},
 		"it has crashed often, and is away now": {worked(5, runs), true},
 	} {
-		c := Cluster("demo", Bootstrapped)
-		f := Settled(c)
-		f.Add(Pod(c, naming.PD, 1, test.pod))
+		cc := Cluster("demo", Bootstrapped)
+		f := Settled(cc)
+		f.Add(Pod(cc, naming.PD, 1, test.pod))
 		repaired := func() bool {
-			v := f.Observe(c, PDState(c, Stores(3)))
-			return manager.DecideRepair(v, &v.PD) != nil
+			c := f.Observe(cc, PDState(cc, Stores(3)))
+			return manager.DecideRepair(c, &c.PD) != nil
 		}
 		assert.True(t, repaired(), name)
-		c.Spec.UpdatePolicy = &v1alpha1.UpdatePolicy{Mode: v1alpha1.ManualUpdates}
+		cc.Spec.UpdatePolicy = &v1alpha1.UpdatePolicy{Mode: v1alpha1.ManualUpdates}
 		assert.Equal(t, !test.held, repaired(), name)
 	}
 }
 
 // All probes may fail for a common reason while the programs still serve.
 func TestRepairWaitsForLastPod(t *testing.T) {
-	c := Cluster("demo", Bootstrapped)
+	cc := Cluster("demo", Bootstrapped)
 	starved := func(p *corev1.Pod) { Age(time.Hour)(p); Running(p); Outdated(p) }
 	starts := func(p *corev1.Pod) { Age(10 * time.Minute)(p); Running(p) }
 	silent := []StateModifier{SetStore(1, NotReporting), SetStore(2, NotReporting)}
@@ -205,23 +205,23 @@ func TestRepairWaitsForLastPod(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			f := Settled(c)
+			f := Settled(cc)
 			for i, modify := range []PodModifier{starved, test.second, starved} {
-				f.Add(Pod(c, test.component, int32(i), modify))
+				f.Add(Pod(cc, test.component, int32(i), modify))
 			}
-			v := f.Observe(c, PDState(c, append([]StateModifier{Stores(3)}, test.state...)...))
-			s := &v.Store
+			c := f.Observe(cc, PDState(cc, append([]StateModifier{Stores(3)}, test.state...)...))
+			s := &c.Store
 			if test.component == naming.PD {
-				s = &v.PD
+				s = &c.PD
 			}
 			got := ""
-			if p := manager.DecideRepair(v, s); p != nil {
+			if p := manager.DecideRepair(c, s); p != nil {
 				got = p.Name
 			}
 			assert.Equal(t, test.want, got)
 			if test.want == "" {
 				var r manager.Result
-				require.NoError(t, manager.RepairBrokenPods(t.Context(), v, s, f.Controls, &r))
+				require.NoError(t, manager.RepairBrokenPods(t.Context(), c, s, f.Controls, &r))
 				require.NotEmpty(t, r.Waits)
 				assert.Contains(t, r.Waits[0].Message, test.why)
 			}
@@ -231,115 +231,115 @@ func TestRepairWaitsForLastPod(t *testing.T) {
 
 // A deleted claim disappears as soon as its pod stops.
 func TestRestartNeverLosesVolume(t *testing.T) {
-	c := Cluster("demo")
+	cc := Cluster("demo")
 	f := NewFakeDependencies()
-	applyStoreSet(t, f, c, LauncherImage)
-	f.Add(storePod(0, Crashing(1, "x"), Outdated), Claim(c, naming.Store, 0, func(claim *corev1.PersistentVolumeClaim) { claim.DeletionTimestamp = new(metav1.NewTime(Now())) }))
-	v := f.Observe(c, nil)
-	assert.Nil(t, manager.DecideRepair(v, &v.Store))
-	assert.ErrorContains(t, manager.RestartPod(t.Context(), f.Controls, v.Store.Member(0)), "has been deleted, so its data would be lost")
+	applyStoreSet(t, f, cc, LauncherImage)
+	f.Add(storePod(0, Crashing(1, "x"), Outdated), Claim(cc, naming.Store, 0, func(claim *corev1.PersistentVolumeClaim) { claim.DeletionTimestamp = new(metav1.NewTime(Now())) }))
+	c := f.Observe(cc, nil)
+	assert.Nil(t, manager.DecideRepair(c, &c.Store))
+	assert.ErrorContains(t, manager.RestartPod(t.Context(), f.Controls, c.Store.Member(0)), "has been deleted, so its data would be lost")
 	assert.Empty(t, f.Writes())
 	for _, mark := range []string{naming.AnnotationReplacing, naming.AnnotationRetired} {
-		v.Store.Member(0).Claim.Annotations = map[string]string{mark: "7"}
-		assert.Empty(t, manager.VolumeStays(v, v.Store.Member(0)), "its volume is to go")
+		c.Store.Member(0).Claim.Annotations = map[string]string{mark: "7"}
+		assert.Empty(t, manager.VolumeStays(c, c.Store.Member(0)), "its volume is to go")
 	}
 }
 
 func TestRepairBrokenPods(t *testing.T) {
-	c := Cluster("demo")
+	cc := Cluster("demo")
 	setUp := func() (*FakeDependencies, *observed.Cluster) {
 		f := NewFakeDependencies()
-		applyStoreSet(t, f, c, LauncherImage)
+		applyStoreSet(t, f, cc, LauncherImage)
 		f.Add(storePod(0, Crashing(1, "x"), Outdated), storePod(1, Crashing(1, "x"), Outdated))
-		return f, f.Observe(c, nil)
+		return f, f.Observe(cc, nil)
 	}
 	t.Run("one pod goes", func(t *testing.T) {
-		f, v := setUp()
+		f, c := setUp()
 		var r manager.Result
-		require.NoError(t, manager.RepairBrokenPods(t.Context(), v, &v.Store, f.Controls, &r))
+		require.NoError(t, manager.RepairBrokenPods(t.Context(), c, &c.Store, f.Controls, &r))
 		assert.Equal(t, []string{"delete Pod demo-store-0"}, f.Writes())
 		assert.Equal(t, v1alpha1.ReasonRepairing, r.Waits[0].Reason)
 		assert.Equal(t, []string{"Normal Repairing: Restarted pod demo-store-0 with the corrected spec, since it was not ready"}, f.Events.All())
 	})
 	t.Run("a failure is told and no event says otherwise", func(t *testing.T) {
-		f, v := setUp()
+		f, c := setUp()
 		f.Pods.SetError(controltest.Delete, errors.New("refused"))
 		var r manager.Result
-		assert.ErrorContains(t, manager.RepairBrokenPods(t.Context(), v, &v.Store, f.Controls, &r), "repair pod: refused")
+		assert.ErrorContains(t, manager.RepairBrokenPods(t.Context(), c, &c.Store, f.Controls, &r), "repair pod: refused")
 		assert.Empty(t, f.Events.All())
 	})
 }
 
 func TestApplyStatefulSet(t *testing.T) {
-	c := Cluster("demo")
+	cc := Cluster("demo")
 	existing := func() (*FakeDependencies, *observed.Cluster) {
 		f := NewFakeDependencies()
-		applyStoreSet(t, f, c, "launcher:old")
-		return f, f.Observe(c, nil)
+		applyStoreSet(t, f, cc, "launcher:old")
+		return f, f.Observe(cc, nil)
 	}
 	t.Run("creation is told", func(t *testing.T) {
 		f := NewFakeDependencies()
-		v := f.Observe(c, nil)
-		set, err := desired.StoreStatefulSet(v.Object, 1, LauncherImage)
+		c := f.Observe(cc, nil)
+		set, err := desired.StoreStatefulSet(c.Object, 1, LauncherImage)
 		require.NoError(t, err)
-		require.NoError(t, manager.ApplyStatefulSet(t.Context(), v, &v.Store, set, f.Controls))
+		require.NoError(t, manager.ApplyStatefulSet(t.Context(), c, &c.Store, set, f.Controls))
 		assert.Equal(t, []string{"apply StatefulSet demo-store"}, f.Writes())
 		assert.Equal(t, []string{"Normal Created: Created StatefulSet demo-store, scaled to 1"}, f.Events.All())
 	})
 	t.Run("a new launcher writes nothing", func(t *testing.T) {
-		f, v := existing()
-		set, err := desired.StoreStatefulSet(v.Object, 3, "launcher:new")
+		f, c := existing()
+		set, err := desired.StoreStatefulSet(c.Object, 3, "launcher:new")
 		require.NoError(t, err)
-		require.NoError(t, manager.ApplyStatefulSet(t.Context(), v, &v.Store, set, f.Controls))
+		require.NoError(t, manager.ApplyStatefulSet(t.Context(), c, &c.Store, set, f.Controls))
 		assert.Empty(t, f.Writes())
 		assert.Empty(t, f.Events.All())
 	})
 	t.Run("a new image takes the new launcher along", func(t *testing.T) {
-		f, v := existing()
-		v.Object.Spec.Store.Image = "store:2"
-		set, err := desired.StoreStatefulSet(v.Object, 3, "launcher:new")
+		f, c := existing()
+		c.Object.Spec.Store.Image = "store:2"
+		set, err := desired.StoreStatefulSet(c.Object, 3, "launcher:new")
 		require.NoError(t, err)
-		require.NoError(t, manager.ApplyStatefulSet(t.Context(), v, &v.Store, set, f.Controls))
+		require.NoError(t, manager.ApplyStatefulSet(t.Context(), c, &c.Store, set, f.Controls))
 		assert.Equal(t, []string{"apply StatefulSet demo-store"}, f.Writes())
 		assert.Equal(t, "launcher:new", desired.LauncherImage(&f.StatefulSets.Get("ns", "demo-store").Spec.Template))
 	})
 	t.Run("a launcher that does not come is replaced", func(t *testing.T) {
-		f, v := existing()
+		f, c := existing()
 		failing := storePod(0, LauncherFailing("ErrImagePull"))
-		v.Store.Members = []*observed.Member{{Pod: failing}}
-		set, err := desired.StoreStatefulSet(v.Object, 3, "launcher:new")
+		c.Store.Members = []*observed.Member{{Pod: failing}}
+		set, err := desired.StoreStatefulSet(c.Object, 3, "launcher:new")
 		require.NoError(t, err)
-		require.NoError(t, manager.ApplyStatefulSet(t.Context(), v, &v.Store, set, f.Controls))
+		require.NoError(t, manager.ApplyStatefulSet(t.Context(), c, &c.Store, set, f.Controls))
 		assert.Equal(t, "launcher:new", desired.LauncherImage(&f.StatefulSets.Get("ns", "demo-store").Spec.Template))
-		v = f.Observe(c, nil)
-		v.Store.Members = []*observed.Member{{Pod: failing}}
-		assert.Equal(t, v.Store.Member(0), manager.DecideRepair(v, &v.Store), "its template has another one now")
+		c = f.Observe(cc, nil)
+		c.Store.Members = []*observed.Member{{Pod: failing}}
+		assert.Equal(t, c.Store.Member(0), manager.DecideRepair(c, &c.Store), "its template has another one now")
 		failing.Spec.InitContainers[0].Image = "launcher:new"
-		assert.Nil(t, manager.DecideRepair(v, &v.Store), "a restart would change nothing")
+		assert.Nil(t, manager.DecideRepair(c, &c.Store), "a restart would change nothing")
 	})
 	t.Run("another default class changes no StatefulSet", func(t *testing.T) {
-		f, v := existing()
-		v.Object.Spec.Store.StorageClassName = new("fast")
-		set, err := desired.StoreStatefulSet(v.Object, 3, "launcher:old")
+		f, c := existing()
+		c.Object.Spec.Store.StorageClassName = new("fast")
+		set, err := desired.StoreStatefulSet(c.Object, 3, "launcher:old")
 		require.NoError(t, err)
-		require.NoError(t, manager.ApplyStatefulSet(t.Context(), v, &v.Store, set, f.Controls))
+		require.NoError(t, manager.ApplyStatefulSet(t.Context(), c, &c.Store, set, f.Controls))
 		assert.Empty(t, f.Writes())
 	})
 	t.Run("the claims' size stays, since Kubernetes lets nobody change it", func(t *testing.T) {
-		f, v := existing()
-		v.Object.Spec.Store.Requests = &v1alpha1.ResourceRequirement{Storage: new(resource.MustParse("9Gi"))}
-		set, err := desired.StoreStatefulSet(v.Object, 3, "launcher:old")
+		f, c := existing()
+		c.Object.Spec.Store.Requests = &v1alpha1.ResourceRequirement{Storage: new(resource.MustParse("9Gi"))}
+		set, err := desired.StoreStatefulSet(c.Object, 3, "launcher:old")
 		require.NoError(t, err)
-		require.NoError(t, manager.ApplyStatefulSet(t.Context(), v, &v.Store, set, f.Controls))
+		require.NoError(t, manager.ApplyStatefulSet(t.Context(), c, &c.Store, set, f.Controls))
 		assert.Empty(t, f.Writes())
 	})
 	t.Run("a failure is told and no event says otherwise", func(t *testing.T) {
 		f := NewFakeDependencies()
 		f.StatefulSets.SetError(controltest.Apply, errors.New("refused"))
-		v := f.Observe(c, nil)
-		set, err := desired.StoreStatefulSet(v.Object, 1, LauncherImage)
+		c := f.Observe(cc, nil)
+		set, err := desired.StoreStatefulSet(c.Object, 1, LauncherImage)
 		require.NoError(t, err)
-		assert.ErrorContains(t, manager.ApplyStatefulSet(t.Context(), v, &v.Store, set, f.Controls), "refused")
+		assert.ErrorContains(t, manager.ApplyStatefulSet(t.Context(), c, &c.Store, set, f.Controls), "refused")
 		assert.Empty(t, f.Events.All())
 	})
 }
@@ -347,14 +347,14 @@ func TestApplyStatefulSet(t *testing.T) {
 // A Service that cannot be written does not block the other writes.
 func TestApplyServicesAndBudgets(t *testing.T) {
 	f := NewFakeDependencies()
-	v := f.Observe(Cluster("demo"), nil)
-	require.NoError(t, manager.ApplyServicesAndBudgets(t.Context(), v, naming.PD, f.Controls))
+	c := f.Observe(Cluster("demo"), nil)
+	require.NoError(t, manager.ApplyServicesAndBudgets(t.Context(), c, naming.PD, f.Controls))
 	assert.Equal(t, []string{"apply Service demo-pd-peer", "apply Service demo-pd", "apply PodDisruptionBudget demo-pd"}, f.Writes())
 
 	f = NewFakeDependencies()
 	f.Services.SetError(controltest.Apply, errors.New("refused")).After(1)
-	v = f.Observe(Cluster("demo"), nil)
-	assert.ErrorContains(t, manager.ApplyServicesAndBudgets(t.Context(), v, naming.PD, f.Controls), "refused")
+	c = f.Observe(Cluster("demo"), nil)
+	assert.ErrorContains(t, manager.ApplyServicesAndBudgets(t.Context(), c, naming.PD, f.Controls), "refused")
 	assert.Equal(t, []string{"apply Service demo-pd-peer", "apply PodDisruptionBudget demo-pd"}, f.Writes())
 }
 

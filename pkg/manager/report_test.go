@@ -69,7 +69,7 @@ func storePods(n int32, modify ...PodModifier) []*corev1.Pod {
 
 // Users must not be told to delete a cluster that has already started.
 func TestReportMissingStorageClass(t *testing.T) {
-	fast := func(c *v1alpha1.CellCluster) { c.Spec.Store.StorageClassName = new("fast") }
+	fast := func(cc *v1alpha1.CellCluster) { cc.Spec.Store.StorageClassName = new("fast") }
 	waits := Claim(Cluster("demo"), naming.Store, 3, func(p *corev1.PersistentVolumeClaim) {
 		p.Spec.VolumeName, p.Status.Phase, p.Spec.StorageClassName = "", corev1.ClaimPending, new("fast")
 	})
@@ -88,8 +88,8 @@ func TestReportMissingStorageClass(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			var r manager.Result
-			v := test.fakes.Observe(test.cluster, nil)
-			manager.ReportMissingStorageClass(&r, v, &v.Store)
+			c := test.fakes.Observe(test.cluster, nil)
+			manager.ReportMissingStorageClass(&r, c, &c.Store)
 			if test.want == "" {
 				assert.Empty(t, r.Problems)
 				return
@@ -124,11 +124,11 @@ func TestReportUncreatedPod(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			var r manager.Result
-			v := NewFakeDependencies().Observe(Cluster("demo"), nil)
-			manager.ReportUncreatedPod(&r, v, test.component)
+			c := NewFakeDependencies().Observe(Cluster("demo"), nil)
+			manager.ReportUncreatedPod(&r, c, test.component)
 			assert.Equal(t, manager.Result{}, r, "nothing is missing")
-			v.UncreatedPods = map[naming.Component]observed.UncreatedPod{test.component: {Pod: "demo-store-0", Since: v.Now.Add(-test.age), Message: test.why}}
-			manager.ReportUncreatedPod(&r, v, test.component)
+			c.UncreatedPods = map[naming.Component]observed.UncreatedPod{test.component: {Pod: "demo-store-0", Since: c.Now.Add(-test.age), Message: test.why}}
+			manager.ReportUncreatedPod(&r, c, test.component)
 			assert.Equal(t, 10*time.Second, r.RequeueAfter, "nothing tells when the time is up")
 			if test.want == "" {
 				assert.Empty(t, r.Problems)

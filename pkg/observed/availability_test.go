@@ -45,15 +45,15 @@ func TestIsVolumeLost(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			c := Cluster("demo")
-			f := NewFakeDependencies(test.other, Pod(c, naming.PD, 0, OnNode("node-0")), Pod(c, naming.PD, 1, test.pod),
-				Claim(c, naming.PD, 1, func(p *corev1.PersistentVolumeClaim) { p.Status.Phase = test.phase }),
+			cc := Cluster("demo")
+			f := NewFakeDependencies(test.other, Pod(cc, naming.PD, 0, OnNode("node-0")), Pod(cc, naming.PD, 1, test.pod),
+				Claim(cc, naming.PD, 1, func(p *corev1.PersistentVolumeClaim) { p.Status.Phase = test.phase }),
 				&corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: "pv-pd-1"}, Spec: corev1.PersistentVolumeSpec{NodeAffinity: test.affinity}})
 			if test.node != nil {
 				f.Add(test.node)
 			}
-			v := f.Observe(c, nil)
-			assert.Equal(t, test.want, v.IsVolumeLost(v.PD.Member(1)))
+			c := f.Observe(cc, nil)
+			assert.Equal(t, test.want, c.IsVolumeLost(c.PD.Member(1)))
 		})
 	}
 }
@@ -84,13 +84,13 @@ func TestCannotReschedule(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			c := Cluster("demo")
+			cc := Cluster("demo")
 			node := Node("node-1")
 			node.Spec.Unschedulable = !test.open
-			f := NewFakeDependencies(node, Pod(c, naming.Store, 0, OnNode("node-1")), Claim(c, naming.Store, 0), &corev1.PersistentVolume{
+			f := NewFakeDependencies(node, Pod(cc, naming.Store, 0, OnNode("node-1")), Claim(cc, naming.Store, 0), &corev1.PersistentVolume{
 				ObjectMeta: metav1.ObjectMeta{Name: "pv-store-0"}, Spec: corev1.PersistentVolumeSpec{NodeAffinity: test.affinity}})
-			v := f.Observe(c, nil)
-			assert.Equal(t, test.want, v.CheckReschedulable(v.Store.Member(0)) != nil)
+			c := f.Observe(cc, nil)
+			assert.Equal(t, test.want, c.CheckReschedulable(c.Store.Member(0)) != nil)
 		})
 	}
 }

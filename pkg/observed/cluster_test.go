@@ -23,36 +23,36 @@ import (
 )
 
 func TestBuild(t *testing.T) {
-	c := Cluster("demo", Bootstrapped)
-	f := Settled(c)
+	cc := Cluster("demo", Bootstrapped)
+	f := Settled(cc)
 	// Objects of other clusters are ignored, and so are those whose names are not names of members.
 	f.Add(Pod(Cluster("other"), naming.PD, 0), Claim(Cluster("other"), naming.PD, 0),
-		Pod(c, naming.Store, 0, Named("demo-store-x")))
-	strange := Claim(c, naming.Store, 0)
+		Pod(cc, naming.Store, 0, Named("demo-store-x")))
+	strange := Claim(cc, naming.Store, 0)
 	strange.Name = "backup-demo-store-0"
 	f.Add(strange, Node("node-1"), Node("node-9"),
 		&corev1.PersistentVolume{ObjectMeta: objectMeta("pv-pd-2")}, &corev1.PersistentVolume{ObjectMeta: objectMeta("pv-x")})
-	v := f.Observe(c, PDState(c, Stores(3)))
+	c := f.Observe(cc, PDState(cc, Stores(3)))
 
-	assert.Equal(t, []int32{0, 1, 2}, podOrdinals(&v.PD))
-	assert.Equal(t, []int32{0, 1, 2}, podOrdinals(&v.Store))
-	assert.Len(t, v.Proxy.Pods, 2)
-	assert.Len(t, v.PD.WithClaims(), 3)
-	assert.Equal(t, "data-demo-store-0", v.Store.Member(0).Claim.Name)
-	assert.Len(t, v.Services, 4)
-	assert.Len(t, v.Budgets, 4)
-	assert.Equal(t, "demo-start", v.StartConfigMap.Name)
-	assert.Equal(t, "demo-pd", v.PD.StatefulSet.Name)
-	assert.Equal(t, "demo-proxy", v.Proxy.Deployment.Name)
-	assert.Nil(t, v.Proxy.Autoscaler)
-	assert.Len(t, v.Nodes, 1, "of the nodes, those with pods")
-	assert.NotNil(t, v.Nodes["node-1"])
-	assert.Len(t, v.Volumes, 1, "of the volumes, those behind the claims")
-	assert.NotNil(t, v.Volumes["pv-pd-2"])
-	assert.Equal(t, Now(), v.Now)
+	assert.Equal(t, []int32{0, 1, 2}, podOrdinals(&c.PD))
+	assert.Equal(t, []int32{0, 1, 2}, podOrdinals(&c.Store))
+	assert.Len(t, c.Proxy.Pods, 2)
+	assert.Len(t, c.PD.WithClaims(), 3)
+	assert.Equal(t, "data-demo-store-0", c.Store.Member(0).Claim.Name)
+	assert.Len(t, c.Services, 4)
+	assert.Len(t, c.Budgets, 4)
+	assert.Equal(t, "demo-start", c.StartConfigMap.Name)
+	assert.Equal(t, "demo-pd", c.PD.StatefulSet.Name)
+	assert.Equal(t, "demo-proxy", c.Proxy.Deployment.Name)
+	assert.Nil(t, c.Proxy.Autoscaler)
+	assert.Len(t, c.Nodes, 1, "of the nodes, those with pods")
+	assert.NotNil(t, c.Nodes["node-1"])
+	assert.Len(t, c.Volumes, 1, "of the volumes, those behind the claims")
+	assert.NotNil(t, c.Volumes["pv-pd-2"])
+	assert.Equal(t, Now(), c.Now)
 
-	assert.Equal(t, "demo-pd-2", v.PD.Member(2).Pod.Name)
-	assert.Equal(t, &observed.Member{Ordinal: 3, Name: "demo-pd-3"}, v.PD.Member(3))
+	assert.Equal(t, "demo-pd-2", c.PD.Member(2).Pod.Name)
+	assert.Equal(t, &observed.Member{Ordinal: 3, Name: "demo-pd-3"}, c.PD.Member(3))
 }
 
 func podOrdinals(s *observed.MemberSet) []int32 {
@@ -64,19 +64,19 @@ func podOrdinals(s *observed.MemberSet) []int32 {
 }
 
 func TestBuildWithoutObjects(t *testing.T) {
-	v := NewFakeDependencies().Observe(Cluster("demo"), nil)
-	assert.Nil(t, v.PD.StatefulSet)
-	assert.Nil(t, v.Proxy.Deployment)
-	assert.Nil(t, v.StartConfigMap)
-	assert.Zero(t, v.PD.Replicas())
-	assert.Zero(t, v.PD.ReadyReplicas()+v.PD.UpdatedReplicas()+v.Proxy.ReadyReplicas()+v.Proxy.UpdatedReplicas()+v.PD.KnownReplicas())
-	assert.Empty(t, v.Stores())
-	assert.Empty(t, v.PD.MissingClass+v.Store.MissingClass)
+	c := NewFakeDependencies().Observe(Cluster("demo"), nil)
+	assert.Nil(t, c.PD.StatefulSet)
+	assert.Nil(t, c.Proxy.Deployment)
+	assert.Nil(t, c.StartConfigMap)
+	assert.Zero(t, c.PD.Replicas())
+	assert.Zero(t, c.PD.ReadyReplicas()+c.PD.UpdatedReplicas()+c.Proxy.ReadyReplicas()+c.Proxy.UpdatedReplicas()+c.PD.KnownReplicas())
+	assert.Empty(t, c.Stores())
+	assert.Empty(t, c.PD.MissingClass+c.Store.MissingClass)
 }
 
 // Only volumes that are yet to be provisioned need their storage class.
 func TestMissingClass(t *testing.T) {
-	c := Cluster("demo", func(c *v1alpha1.CellCluster) { c.Spec.Store.StorageClassName = new("gone") })
+	cc := Cluster("demo", func(cc *v1alpha1.CellCluster) { cc.Spec.Store.StorageClassName = new("gone") })
 	waiting := func(class *string) func(*corev1.PersistentVolumeClaim) {
 		return func(p *corev1.PersistentVolumeClaim) {
 			p.Spec.VolumeName, p.Status.Phase, p.Spec.StorageClassName = "", corev1.ClaimPending, class
@@ -91,35 +91,35 @@ func TestMissingClass(t *testing.T) {
 		"none wanted":                  {new(""), nil, ""},
 		"there":                        {new("there"), nil, ""},
 		"missing":                      {new("gone"), nil, "gone"},
-		"missing, and all are bound":   {new("gone"), []runtime.Object{Claim(c, naming.Store, 0)}, ""},
-		"missing, and one waits":       {new("gone"), []runtime.Object{Claim(c, naming.Store, 0), Claim(c, naming.Store, 1, waiting(new("gone")))}, "gone"},
-		"one waits for another's":      {new("gone"), []runtime.Object{Claim(c, naming.Store, 1, waiting(new("there")))}, ""},
-		"one waits without a class":    {new("gone"), []runtime.Object{Claim(c, naming.Store, 1, waiting(nil))}, ""},
-		"one waits for the default":    {nil, []runtime.Object{Claim(c, naming.Store, 1, waiting(new("default")))}, "default"},
-		"two wait for different names": {nil, []runtime.Object{Claim(c, naming.Store, 0, waiting(new("b"))), Claim(c, naming.Store, 1, waiting(new("a")))}, "b"},
+		"missing, and all are bound":   {new("gone"), []runtime.Object{Claim(cc, naming.Store, 0)}, ""},
+		"missing, and one waits":       {new("gone"), []runtime.Object{Claim(cc, naming.Store, 0), Claim(cc, naming.Store, 1, waiting(new("gone")))}, "gone"},
+		"one waits for another's":      {new("gone"), []runtime.Object{Claim(cc, naming.Store, 1, waiting(new("there")))}, ""},
+		"one waits without a class":    {new("gone"), []runtime.Object{Claim(cc, naming.Store, 1, waiting(nil))}, ""},
+		"one waits for the default":    {nil, []runtime.Object{Claim(cc, naming.Store, 1, waiting(new("default")))}, "default"},
+		"two wait for different names": {nil, []runtime.Object{Claim(cc, naming.Store, 0, waiting(new("b"))), Claim(cc, naming.Store, 1, waiting(new("a")))}, "b"},
 	}
 	for name, test := range tests {
-		c.Spec.Store.StorageClassName = test.asked
-		v := NewFakeDependencies(append(test.claims, StorageClass("there"))...).Observe(c, nil)
-		assert.Equal(t, test.want, v.Store.MissingClass, name)
-		assert.Empty(t, v.PD.MissingClass, name)
+		cc.Spec.Store.StorageClassName = test.asked
+		c := NewFakeDependencies(append(test.claims, StorageClass("there"))...).Observe(cc, nil)
+		assert.Equal(t, test.want, c.Store.MissingClass, name)
+		assert.Empty(t, c.PD.MissingClass, name)
 	}
 }
 
 func TestReplicaCounts(t *testing.T) {
-	c := Cluster("demo", Bootstrapped)
-	f := Settled(c)
-	f.Add(Pod(c, naming.Store, 0, Ready, Outdated), Pod(c, naming.Store, 1, Running), Pod(c, naming.Store, 2, Ready, Terminating),
-		Pod(c, naming.Proxy, 0, Ready, Outdated, Named("demo-proxy-7d9f-0")), Pod(c, naming.Proxy, 0, Failed("Evicted", "low on memory"), Named("demo-proxy-7d9f-x")))
-	v := f.Observe(c, nil)
-	assert.Len(t, v.Proxy.Pods, 2, "one that was evicted has been replaced, and stays as an object")
-	assert.EqualValues(t, 1, v.Store.ReadyReplicas())
-	assert.EqualValues(t, 2, v.Store.UpdatedReplicas())
-	assert.EqualValues(t, 2, v.Proxy.ReadyReplicas())
-	assert.EqualValues(t, 1, v.Proxy.UpdatedReplicas())
-	assert.EqualValues(t, 3, v.Store.Replicas())
-	assert.True(t, v.Store.Member(0).IsOutdated())
-	assert.EqualValues(t, 2, v.ProxyReplicas())
+	cc := Cluster("demo", Bootstrapped)
+	f := Settled(cc)
+	f.Add(Pod(cc, naming.Store, 0, Ready, Outdated), Pod(cc, naming.Store, 1, Running), Pod(cc, naming.Store, 2, Ready, Terminating),
+		Pod(cc, naming.Proxy, 0, Ready, Outdated, Named("demo-proxy-7d9f-0")), Pod(cc, naming.Proxy, 0, Failed("Evicted", "low on memory"), Named("demo-proxy-7d9f-x")))
+	c := f.Observe(cc, nil)
+	assert.Len(t, c.Proxy.Pods, 2, "one that was evicted has been replaced, and stays as an object")
+	assert.EqualValues(t, 1, c.Store.ReadyReplicas())
+	assert.EqualValues(t, 2, c.Store.UpdatedReplicas())
+	assert.EqualValues(t, 2, c.Proxy.ReadyReplicas())
+	assert.EqualValues(t, 1, c.Proxy.UpdatedReplicas())
+	assert.EqualValues(t, 3, c.Store.Replicas())
+	assert.True(t, c.Store.Member(0).IsOutdated())
+	assert.EqualValues(t, 2, c.ProxyReplicas())
 }
 
 // A deleted StatefulSet gets back all members that still have a pod or a claim.
@@ -139,30 +139,30 @@ func TestWantedMembersAreBounded(t *testing.T) {
 }
 
 func TestStoresUnknown(t *testing.T) {
-	c := Cluster("demo", Bootstrapped)
+	cc := Cluster("demo", Bootstrapped)
 	tests := map[string]struct {
 		state           *pdstate.Snapshot
 		silent, unknown string // substrings of the messages; "" for no message
 	}{
 		"never asked":          {nil, "PD has not answered yet", "PD has not answered yet"},
 		"never answered":       {&pdstate.Snapshot{}, "PD has not answered yet", "PD has not answered yet"},
-		"answers":              {PDState(c, Stores(3)), "", ""},
-		"answers no more":      {PDState(c, Stores(3), Unreachable), "connection refused", "connection refused"},
-		"answered long ago":    {PDState(c, Stores(3), Stale), "", "PD's last answer is too old"},
-		"has elected just now": {PDState(c, Stores(3), NewlyElectedLeader), "", "has just become the leader"},
-		"elected, all heard":   {PDState(c, Stores(3), func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) { s.LeaderSince = Now() }), "", ""},
-		"one is silent":        {PDState(c, Stores(3), SetStore(2, NotReporting)), "", ""},
-		"not loaded":           {PDState(c), "has not loaded the cluster", "has not loaded the cluster"},
+		"answers":              {PDState(cc, Stores(3)), "", ""},
+		"answers no more":      {PDState(cc, Stores(3), Unreachable), "connection refused", "connection refused"},
+		"answered long ago":    {PDState(cc, Stores(3), Stale), "", "PD's last answer is too old"},
+		"has elected just now": {PDState(cc, Stores(3), NewlyElectedLeader), "", "has just become the leader"},
+		"elected, all heard":   {PDState(cc, Stores(3), func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) { s.LeaderSince = Now() }), "", ""},
+		"one is silent":        {PDState(cc, Stores(3), SetStore(2, NotReporting)), "", ""},
+		"not loaded":           {PDState(cc), "has not loaded the cluster", "has not loaded the cluster"},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			v := NewFakeDependencies().Observe(c, test.state)
-			assertContainsOrEmpty(t, test.silent, errorText(v.CheckPD()))
-			assertContainsOrEmpty(t, test.unknown, errorText(v.CheckStoresKnown()))
-			later := *v
+			c := NewFakeDependencies().Observe(cc, test.state)
+			assertContainsOrEmpty(t, test.silent, errorText(c.CheckPD()))
+			assertContainsOrEmpty(t, test.unknown, errorText(c.CheckStoresKnown()))
+			later := *c
 			later.Now = later.Now.Add(3 * time.Second)
-			assert.Equal(t, v.CheckPD(), later.CheckPD(), "the text does not change by itself")
-			assert.Equal(t, v.CheckStoresKnown(), later.CheckStoresKnown(), "the text does not change by itself")
+			assert.Equal(t, c.CheckPD(), later.CheckPD(), "the text does not change by itself")
+			assert.Equal(t, c.CheckStoresKnown(), later.CheckStoresKnown(), "the text does not change by itself")
 		})
 	}
 }
@@ -192,14 +192,14 @@ func TestHeartbeatLimit(t *testing.T) {
 }
 
 func TestStores(t *testing.T) {
-	c := Cluster("demo", Bootstrapped)
-	v := NewFakeDependencies().Observe(c, PDState(c, Stores(6), SetStore(2, InState(pdapi.Down)), SetStore(3, InState(pdapi.Tombstone)), SetStore(4, NotReporting), SetStore(5, NoHeartbeatYet)))
-	assert.Equal(t, []uint64{1, 2, 4, 5, 6}, storeIDs(v.Stores()))
-	assert.Equal(t, []uint64{1, 6}, storeIDs(v.UpStores()))
-	require.NotNil(t, v.Store.Named("demo-store-1").Store)
-	assert.EqualValues(t, 2, v.Store.Named("demo-store-1").Store.ID)
-	assert.Nil(t, v.Store.Named("demo-store-2").Store, "a tombstone is in no pod")
-	assert.Nil(t, v.Store.Named("demo-store-9").Store)
+	cc := Cluster("demo", Bootstrapped)
+	c := NewFakeDependencies().Observe(cc, PDState(cc, Stores(6), SetStore(2, InState(pdapi.Down)), SetStore(3, InState(pdapi.Tombstone)), SetStore(4, NotReporting), SetStore(5, NoHeartbeatYet)))
+	assert.Equal(t, []uint64{1, 2, 4, 5, 6}, storeIDs(c.Stores()))
+	assert.Equal(t, []uint64{1, 6}, storeIDs(c.UpStores()))
+	require.NotNil(t, c.Store.Named("demo-store-1").Store)
+	assert.EqualValues(t, 2, c.Store.Named("demo-store-1").Store.ID)
+	assert.Nil(t, c.Store.Named("demo-store-2").Store, "a tombstone is in no pod")
+	assert.Nil(t, c.Store.Named("demo-store-9").Store)
 }
 
 func storeIDs(stores []*observed.Member) []uint64 {
@@ -212,8 +212,8 @@ func storeIDs(stores []*observed.Member) []uint64 {
 
 // An address identifies a pod only as long as the component matches.
 func TestPodsByAddress(t *testing.T) {
-	c := Cluster("demo")
-	v := NewFakeDependencies().Observe(c, nil)
+	cc := Cluster("demo")
+	c := NewFakeDependencies().Observe(cc, nil)
 	for address, want := range map[string]string{
 		Store(1, 2).Address: "demo-store-2",
 		"127.1.0.0:10800":   "demo-store-0",
@@ -221,20 +221,20 @@ func TestPodsByAddress(t *testing.T) {
 		"10.0.0.1:10800":    "",
 		"":                  "",
 	} {
-		assert.Equal(t, want, v.PodOfStore(&pdapi.Store{Address: address}), address)
+		assert.Equal(t, want, c.PodOfStore(&pdapi.Store{Address: address}), address)
 	}
 	for url, want := range map[string]string{
-		PDMember(c, 1).PeerURLs[0]: "demo-pd-1",
-		"http://127.2.0.2:2379":    "demo-pd-2",
-		"http://127.1.0.2:2380":    "",
-		"http://10.0.0.1:2380":     "",
+		PDMember(cc, 1).PeerURLs[0]: "demo-pd-1",
+		"http://127.2.0.2:2379":     "demo-pd-2",
+		"http://127.1.0.2:2380":     "",
+		"http://10.0.0.1:2380":      "",
 	} {
-		assert.Equal(t, want, v.PDPodAtURL(url), url)
+		assert.Equal(t, want, c.PDPodAtURL(url), url)
 	}
-	m := PDMember(c, 1)
+	m := PDMember(cc, 1)
 	m.PeerURLs = append([]string{"http://10.0.0.1:2380"}, m.PeerURLs...)
-	assert.Equal(t, "demo-pd-1", v.PodOfPDMember(&m))
-	assert.Empty(t, v.PodOfPDMember(&pdapi.Member{}))
+	assert.Equal(t, "demo-pd-1", c.PodOfPDMember(&m))
+	assert.Empty(t, c.PodOfPDMember(&pdapi.Member{}))
 }
 
 func TestPDLeaderPod(t *testing.T) {
@@ -262,20 +262,20 @@ func TestForeignPD(t *testing.T) {
 		state      func(*v1alpha1.CellCluster) *pdstate.Snapshot
 		foreign    bool
 	}{
-		"nothing remembered":     {"", func(c *v1alpha1.CellCluster) *pdstate.Snapshot { return PDState(c) }, false},
+		"nothing remembered":     {"", func(cc *v1alpha1.CellCluster) *pdstate.Snapshot { return PDState(cc) }, false},
 		"nothing known":          {ClusterID, func(*v1alpha1.CellCluster) *pdstate.Snapshot { return nil }, false},
-		"the same":               {ClusterID, func(c *v1alpha1.CellCluster) *pdstate.Snapshot { return PDState(c) }, false},
-		"another":                {"ab", func(c *v1alpha1.CellCluster) *pdstate.Snapshot { return PDState(c) }, true},
-		"members without any id": {ClusterID, func(c *v1alpha1.CellCluster) *pdstate.Snapshot { return PDState(c, dropClusterIDs) }, false},
+		"the same":               {ClusterID, func(cc *v1alpha1.CellCluster) *pdstate.Snapshot { return PDState(cc) }, false},
+		"another":                {"ab", func(cc *v1alpha1.CellCluster) *pdstate.Snapshot { return PDState(cc) }, true},
+		"members without any id": {ClusterID, func(cc *v1alpha1.CellCluster) *pdstate.Snapshot { return PDState(cc, dropClusterIDs) }, false},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			c := Cluster("demo")
-			c.Status.ClusterID = test.remembered
-			v := NewFakeDependencies().Observe(c, test.state(c))
-			assert.Equal(t, test.foreign, v.CheckClusterID() != nil, v.CheckClusterID())
+			cc := Cluster("demo")
+			cc.Status.ClusterID = test.remembered
+			c := NewFakeDependencies().Observe(cc, test.state(cc))
+			assert.Equal(t, test.foreign, c.CheckClusterID() != nil, c.CheckClusterID())
 			if test.foreign {
-				assert.ErrorContains(t, v.CheckClusterID(), "PD's cluster ID is c1, but was ab")
+				assert.ErrorContains(t, c.CheckClusterID(), "PD's cluster ID is c1, but was ab")
 			}
 		})
 	}

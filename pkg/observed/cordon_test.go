@@ -31,8 +31,8 @@ func TestEvictionRefused(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			c := Cluster("demo", Bootstrapped)
-			f := Settled(c)
+			cc := Cluster("demo", Bootstrapped)
+			f := Settled(cc)
 			node := Node("node-1")
 			node.Spec.Unschedulable = test.cordoned
 			node.Spec.Taints = []corev1.Taint{{Key: "dedicated", Effect: corev1.TaintEffectNoSchedule}}
@@ -40,12 +40,12 @@ func TestEvictionRefused(t *testing.T) {
 				ObjectMeta: metav1.ObjectMeta{Namespace: Namespace, Name: "everything"},
 				Spec:       policyv1.PodDisruptionBudgetSpec{Selector: test.selector},
 			})
-			v := f.Observe(c, PDState(c))
-			assert.Equal(t, test.cordoned, len(v.OtherBudgets) > 0, "other budgets are read only when they matter")
+			c := f.Observe(cc, PDState(cc))
+			assert.Equal(t, test.cordoned, len(c.OtherBudgets) > 0, "other budgets are read only when they matter")
 			if test.message == "" {
-				assert.Empty(t, v.EvictionRefused())
+				assert.Empty(t, c.EvictionRefused())
 			} else {
-				assert.Contains(t, v.EvictionRefused(), test.message)
+				assert.Contains(t, c.EvictionRefused(), test.message)
 			}
 		})
 	}

@@ -147,14 +147,14 @@ func TestLeaderCount(t *testing.T) {
 }
 
 func TestStoreInPod(t *testing.T) {
-	c := Cluster("demo", Bootstrapped)
+	cc := Cluster("demo", Bootstrapped)
 	dead := Store(9, 1)
 	dead.State = pdapi.Tombstone
-	v := Settled(c).Observe(c, PDState(c, Stores(3), changePDState(func(s *pdstate.Snapshot) { s.Stores = append([]pdapi.Store{dead}, s.Stores...) })))
-	s := v.Store.Named("demo-store-1").Store
+	c := Settled(cc).Observe(cc, PDState(cc, Stores(3), changePDState(func(s *pdstate.Snapshot) { s.Stores = append([]pdapi.Store{dead}, s.Stores...) })))
+	s := c.Store.Named("demo-store-1").Store
 	require.NotNil(t, s)
 	assert.EqualValues(t, 2, s.ID, "not the tombstone that was there before")
-	assert.Nil(t, v.Store.Named("demo-store-7").Store)
-	assert.Nil(t, v.Store.Named("").Store)
-	assert.Nil(t, Settled(c).Observe(c, nil).Store.Named("demo-store-1").Store)
+	assert.Nil(t, c.Store.Named("demo-store-7").Store)
+	assert.Nil(t, c.Store.Named("").Store)
+	assert.Nil(t, Settled(cc).Observe(cc, nil).Store.Named("demo-store-1").Store)
 }

@@ -44,7 +44,7 @@ func TestHasNewLocation(t *testing.T) {
 		}
 	}
 	node := Node("n1", corev1.LabelTopologyZone, "zone-1", "rack", "r7")
-	racks := func(c *v1alpha1.CellCluster) { c.Spec.Store.LocationLabels.Rack = "rack" }
+	racks := func(cc *v1alpha1.CellCluster) { cc.Spec.Store.LocationLabels.Rack = "rack" }
 	for name, test := range map[string]struct {
 		pod    PodModifier
 		node   *corev1.Node
@@ -59,21 +59,21 @@ func TestHasNewLocation(t *testing.T) {
 		"the node is not known":      {at("zone-2", "n1"), nil, nil, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := Cluster("demo", Bootstrapped)
-			f := Settled(c)
-			p := Pod(c, naming.Store, 1, Ready)
+			cc := Cluster("demo", Bootstrapped)
+			f := Settled(cc)
+			p := Pod(cc, naming.Store, 1, Ready)
 			test.pod(p)
 			f.Add(p)
 			if test.node != nil {
 				f.Add(test.node.DeepCopy())
 			}
 			if test.change != nil {
-				test.change(c)
+				test.change(cc)
 			}
-			v := f.Observe(c, PDState(c, Stores(3)))
-			assert.Equal(t, test.want, v.Store.Member(1).HasNewLocation)
-			assert.Equal(t, test.want, v.Store.Member(1).IsOutdated())
-			assert.Equal(t, map[bool]int32{false: 3, true: 2}[test.want], v.Store.UpdatedReplicas())
+			c := f.Observe(cc, PDState(cc, Stores(3)))
+			assert.Equal(t, test.want, c.Store.Member(1).HasNewLocation)
+			assert.Equal(t, test.want, c.Store.Member(1).IsOutdated())
+			assert.Equal(t, map[bool]int32{false: 3, true: 2}[test.want], c.Store.UpdatedReplicas())
 		})
 	}
 }

@@ -45,17 +45,17 @@ func TestNeedsRemount(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			c := Cluster("demo", Bootstrapped)
-			f := Settled(c)
-			f.Add(claimWith(Claim(c, naming.Store, 1, grown(test.ago)), test.has), Pod(c, naming.Store, 1, Ready, Age(test.pod)))
-			v := f.Observe(c, nil)
-			assert.Equal(t, test.want, v.Store.Member(1).NeedsRemount)
-			assert.Equal(t, test.want, v.Store.Member(1).HasOldSpec)
-			assert.False(t, v.Store.Member(0).NeedsRemount)
+			cc := Cluster("demo", Bootstrapped)
+			f := Settled(cc)
+			f.Add(claimWith(Claim(cc, naming.Store, 1, grown(test.ago)), test.has), Pod(cc, naming.Store, 1, Ready, Age(test.pod)))
+			c := f.Observe(cc, nil)
+			assert.Equal(t, test.want, c.Store.Member(1).NeedsRemount)
+			assert.Equal(t, test.want, c.Store.Member(1).HasOldSpec)
+			assert.False(t, c.Store.Member(0).NeedsRemount)
 
-			f.Add(claimWith(Claim(c, naming.Store, 2, grown(time.Hour)), "512Mi"), Pod(c, naming.Store, 2, Ready, Age(time.Minute)))
-			v = f.Observe(c, nil)
-			assert.False(t, v.Store.Member(1).NeedsRemount, "a restart has not helped another one")
+			f.Add(claimWith(Claim(cc, naming.Store, 2, grown(time.Hour)), "512Mi"), Pod(cc, naming.Store, 2, Ready, Age(time.Minute)))
+			c = f.Observe(cc, nil)
+			assert.False(t, c.Store.Member(1).NeedsRemount, "a restart has not helped another one")
 		})
 	}
 }

@@ -28,11 +28,11 @@ const annotationDefaultClass = "storageclass.kubernetes.io/is-default-class"
 // and all nodes, volumes and storage classes. They are copied. now is the world's clock.
 //
 // PD moves data at once in this world. Pods that do not work go on failing until their spec or their volume changes.
-func Restore(objects []runtime.Object, v *observed.Cluster, now func() time.Time) (*World, error) {
+func Restore(objects []runtime.Object, c *observed.Cluster, now func() time.Time) (*World, error) {
 	api := NewAPI()
 	api.SetClock(now)
-	w := newWorld(api, types.NamespacedName{Namespace: v.Object.Namespace, Name: v.Object.Name}, now)
-	w.dataMovesAtOnce, w.replicaSize, w.defaultClass = true, averageReplicaSize(v), ""
+	w := newWorld(api, types.NamespacedName{Namespace: c.Object.Namespace, Name: c.Object.Name}, now)
+	w.dataMovesAtOnce, w.replicaSize, w.defaultClass = true, averageReplicaSize(c), ""
 	for _, o := range objects {
 		if err := api.Load(o); err != nil {
 			return nil, fmt.Errorf("copy an object of the cluster: %w", err)
@@ -46,18 +46,18 @@ func Restore(objects []runtime.Object, v *observed.Cluster, now func() time.Time
 	w.restoreNodes()
 	w.adoptProxies()
 	w.findForeignOwners()
-	if v.IsPDAvailable() {
-		w.restorePrograms(v)
+	if c.IsPDAvailable() {
+		w.restorePrograms(c)
 	}
 	return w, nil
 }
 
 // averageReplicaSize returns how many bytes of data a cell holds on average, as far as PD knows.
-func averageReplicaSize(v *observed.Cluster) uint64 {
+func averageReplicaSize(c *observed.Cluster) uint64 {
 	bytes, replicas := uint64(0), uint64(0)
-	for _, m := range v.Stores() {
+	for _, m := range c.Stores() {
 		// The disk may hold other things, too.
-		most := uint64(m.Store.CellCount) * uint64(*v.Object.Spec.Store.Config.CellCapacity)
+		most := uint64(m.Store.CellCount) * uint64(*c.Object.Spec.Store.Config.CellCapacity)
 		bytes, replicas = bytes+min(m.Store.UsedSize, most), replicas+uint64(m.Store.CellCount)
 	}
 	if replicas == 0 {
@@ -117,10 +117,10 @@ func (w *World) findForeignOwners() {
 }
 
 // restorePrograms restores PD, the data on the volumes, and the programs that run on them.
-func (w *World) restorePrograms(v *observed.Cluster) {
+func (w *World) restorePrograms(c *observed.Cluster) {
 	running := map[uint64]bool{}
 	w.failing = map[string]string{}
-	for _, m := range slices.Concat(v.PD.Members, v.Store.Members) {
+	for _, m := range slices.Concat(c.PD.Members, c.Store.Members) {
 		x, d := &process{}, &disk{store: m.LastTombstone}
 		if m.PD != nil && m.PD.HasStarted() {
 			x.member, d.member = m.PD.ID, m.PD.ID
@@ -135,7 +135,7 @@ func (w *World) restorePrograms(v *observed.Cluster) {
 		if m.Pod == nil || m.Pod.Spec.NodeName != "" && !w.isNodeAlive(m.Pod.Spec.NodeName) {
 			continue
 		}
-		if isFailing(v, m.Pod) || m.NotReportingFor > observed.RecoveryPeriod {
+		if isFailing(c, m.Pod) || m.NotReportingFor > observed.RecoveryPeriod {
 			w.failing[m.Pod.Name] = w.failureKey(readPod(w, m.Pod.Name))
 			continue
 		}
@@ -148,15 +148,15 @@ func (w *World) restorePrograms(v *observed.Cluster) {
 			w.assignAddress(m.Pod)
 		}
 	}
-	for _, p := range v.Proxy.Pods {
+	for _, p := range c.Proxy.Pods {
 		if observed.IsPodReady(p) {
 			w.processes[p.Name] = &process{pod: p.UID, proxy: true}
-		} else if isFailing(v, p) {
+		} else if isFailing(c, p) {
 			w.failing[p.Name] = w.failureKey(readPod(w, p.Name))
 		}
 	}
 	w.PD = pdsim.Restore(w.pdConfig(), pdsim.State{
-		System: v.PDState.System, Members: v.PDState.Members, Leader: v.PDLeaderPod(), Stores: v.PDState.Stores, Cells: v.PDState.Cells,
+		System: c.PDState.System, Members: c.PDState.Members, Leader: c.PDLeaderPod(), Stores: c.PDState.Stores, Cells: c.PDState.Cells,
 		Running: func(id uint64) bool { return running[id] },
 	})
 	for name := range w.processes {
@@ -167,8 +167,8 @@ func (w *World) restorePrograms(v *observed.Cluster) {
 }
 
 // isFailing reports whether a pod does not work, and is not just starting.
-func isFailing(v *observed.Cluster, p *corev1.Pod) bool {
-	return observed.DiagnosePod(p) != (observed.PodProblem{}) || observed.NotReadyFor(p, v.Now) > observed.RecoveryPeriod
+func isFailing(c *observed.Cluster, p *corev1.Pod) bool {
+	return observed.DiagnosePod(p) != (observed.PodProblem{}) || observed.NotReadyFor(p, c.Now) > observed.RecoveryPeriod
 }
 
 // failureKey identifies what a pod runs, and on which data.

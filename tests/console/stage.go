@@ -90,14 +90,14 @@ func newCluster(namespace, name string) *v1alpha1.CellCluster {
 }
 
 // restore returns a stage on which a captured cluster goes on.
-func restore(t *testing.T, c *capture.Capture) *stage {
+func restore(t *testing.T, captured *capture.Capture) *stage {
 	t.Helper()
-	v, err := c.Observe()
+	c, err := captured.Observe()
 	require.NoError(t, err)
-	s := &stage{t: t, clock: clocktesting.NewFakeClock(c.At)}
-	s.world, err = sim.Restore(append(c.Objects(), c.Cluster), v, s.clock.Now)
+	s := &stage{t: t, clock: clocktesting.NewFakeClock(captured.At)}
+	s.world, err = sim.Restore(append(captured.Objects(), captured.Cluster), c, s.clock.Now)
 	require.NoError(t, err)
-	o := c.Options()
+	o := captured.Options()
 	o.Kube, o.Cells = s.world.API.Connect(sim.Link{})
 	o.Events, o.PD, o.Clock = recorder{s}, s.world.PDClients(nil), s.clock
 	s.operator, err = cellcluster.NewStepper(o)

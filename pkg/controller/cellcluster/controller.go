@@ -47,18 +47,18 @@ type Controller struct {
 
 // NewController is the controller.Constructor for CellClusters. Nothing runs before Run.
 func NewController(deps *controller.Dependencies) (controller.Controller, error) {
-	c := newController(deps, deps.NewQueue("cellcluster"))
+	ctl := newController(deps, deps.NewQueue("cellcluster"))
 	if deps.Registry != nil {
-		clusters := &metrics.Clusters{List: deps.Informers.Clusters, PDState: c.pdState, Now: deps.Clock.Now}
+		clusters := &metrics.Clusters{List: deps.Informers.Clusters, PDState: ctl.pdState, Now: deps.Clock.Now}
 		if err := deps.Registry.Register(clusters); err != nil {
 			return nil, fmt.Errorf("register the metrics of clusters: %w", err)
 		}
 	}
-	return c, c.addHandlers()
+	return ctl, ctl.addHandlers()
 }
 
 func newController(deps *controller.Dependencies, queue controller.Queue) *Controller {
-	c := &Controller{
+	ctl := &Controller{
 		Dependencies:  deps,
 		queue:         queue,
 		status:        newStatusWriter(deps.Controls.CellClusterControl, deps.Clock.Now),
@@ -67,16 +67,16 @@ func newController(deps *controller.Dependencies, queue controller.Queue) *Contr
 		managers:      newManagers(deps.Controls, deps.LabelDelay),
 	}
 	poll := deps.Poll
-	poll.Factory, poll.Notify, poll.Clock = deps.PD, c.enqueueKey, deps.Clock
-	c.poller = pdstate.New(poll)
+	poll.Factory, poll.Notify, poll.Clock = deps.PD, ctl.enqueueKey, deps.Clock
+	ctl.poller = pdstate.New(poll)
 	if deps.ReadKeys != nil {
-		c.prober = prober.New(prober.Options{ReadKeys: deps.ReadKeys, Notify: c.enqueueKey, Clock: deps.Clock})
+		ctl.prober = prober.New(prober.Options{ReadKeys: deps.ReadKeys, Notify: ctl.enqueueKey, Clock: deps.Clock})
 	}
-	requeue := func(v *observed.Cluster, after time.Duration) {
-		queue.AddAfter(types.NamespacedName{Namespace: v.Object.Namespace, Name: v.Object.Name}, after)
+	requeue := func(c *observed.Cluster, after time.Duration) {
+		queue.AddAfter(types.NamespacedName{Namespace: c.Object.Namespace, Name: c.Object.Name}, after)
 	}
-	c.operationDeps = &manager.Deps{Controls: deps.Controls, NewClient: c.newPDClient, Requeue: requeue}
-	return c
+	ctl.operationDeps = &manager.Deps{Controls: deps.Controls, NewClient: ctl.newPDClient, Requeue: requeue}
+	return ctl
 }
 
 // managers holds everything that changes a cluster.
@@ -111,37 +111,37 @@ func newManagers(controls *control.Controls, labelDelay time.Duration) *managers
 }
 
 // Run syncs clusters until ctx ends, and returns after the last sync has finished.
-func (c *Controller) Run(ctx context.Context) {
+func (ctl *Controller) Run(ctx context.Context) {
 	var running sync.WaitGroup
-	running.Go(func() { c.poller.Run(ctx) })
-	if c.prober != nil {
-		running.Go(func() { c.prober.Run(ctx) })
+	running.Go(func() { ctl.poller.Run(ctx) })
+	if ctl.prober != nil {
+		running.Go(func() { ctl.prober.Run(ctx) })
 	}
-	c.RunWorkers(ctx, "cluster", c.queue, c.guardedSync)
+	ctl.RunWorkers(ctx, "cluster", ctl.queue, ctl.guardedSync)
 	running.Wait()
 }
 
 // enqueueKey enqueues a cluster because its PD or its proxies have news.
-func (c *Controller) enqueueKey(k string) {
+func (ctl *Controller) enqueueKey(k string) {
 	namespace, name, _ := strings.Cut(k, "/")
-	c.queue.Add(types.NamespacedName{Namespace: namespace, Name: name})
+	ctl.queue.Add(types.NamespacedName{Namespace: namespace, Name: name})
 }
 
-func (c *Controller) newPDClient(v *observed.Cluster) pdapi.Client {
-	return NewPDClient(c.PD, v)
+func (ctl *Controller) newPDClient(c *observed.Cluster) pdapi.Client {
+	return NewPDClient(ctl.PD, c)
 }
 
 // NewPDClient returns a client of a cluster's PD. It ignores answers from the PD of any other cluster.
-func NewPDClient(factory pdapi.Factory, v *observed.Cluster) pdapi.Client {
-	return factory(v.PDEndpoints()).ForCluster(pdIdentity(v))
+func NewPDClient(factory pdapi.Factory, c *observed.Cluster) pdapi.Client {
+	return factory(c.PDEndpoints()).ForCluster(pdIdentity(c))
 }
 
 // pdIdentity identifies the PD of a cluster, so that the client ignores answers from any other PD.
-func pdIdentity(v *observed.Cluster) pdapi.Identity {
-	return pdapi.Identity{Name: naming.Workload(v.Object.Name, naming.PD) + "-", ID: v.PDClusterID()}
+func pdIdentity(c *observed.Cluster) pdapi.Identity {
+	return pdapi.Identity{Name: naming.Workload(c.Object.Name, naming.PD) + "-", ID: c.PDClusterID()}
 }
 
 // pdState returns what a cluster's PD last reported, or nil if the cluster is not polled.
-func (c *Controller) pdState(k types.NamespacedName) *pdstate.Snapshot {
-	return c.poller.Get(k.String())
+func (ctl *Controller) pdState(k types.NamespacedName) *pdstate.Snapshot {
+	return ctl.poller.Get(k.String())
 }

@@ -37,30 +37,30 @@ type PendingOperation struct {
 
 // Explain returns what the next sync of an observed cluster does, and why. It runs the sync's own code, with controls
 // that write nothing.
-func Explain(ctx context.Context, v *observed.Cluster) (Explanation, error) {
+func Explain(ctx context.Context, c *observed.Cluster) (Explanation, error) {
 	var e Explanation
 	var errs []error
 	managers := newManagers(control.DryRun(), controller.DefaultLabelDelay)
-	staleOwner := v.ObjectWithStaleOwner()
+	staleOwner := c.ObjectWithStaleOwner()
 	switch {
-	case v.Object.DeletionTimestamp != nil:
+	case c.Object.DeletionTimestamp != nil:
 	case staleOwner != "":
 		reportStaleOwner(&e.Result, staleOwner)
-	case suspension.IsDue(v):
-		errs = syncManagers(ctx, v, &e.Result, managers.suspension)
-	case standsStill(v, managers.all, &e.Result):
+	case suspension.IsDue(c):
+		errs = syncManagers(ctx, c, &e.Result, managers.suspension)
+	case standsStill(c, managers.all, &e.Result):
 	default:
-		errs = syncManagers(ctx, v, &e.Result, managers.all...)
+		errs = syncManagers(ctx, c, &e.Result, managers.all...)
 		if e.Repairs {
 			break
 		}
-		for operation, step := range manager.Pending(v, managers.operations) {
+		for operation, step := range manager.Pending(c, managers.operations) {
 			if len(e.Operations) == 0 {
 				e.AddOperation(operation, step)
 			}
-			e.Operations = append(e.Operations, PendingOperation{operation.Name, step, operation.Unmet(v, step)})
+			e.Operations = append(e.Operations, PendingOperation{operation.Name, step, operation.Unmet(c, step)})
 		}
 	}
-	e.Status = ComputeStatus(v, e.Result, v.Object.Status)
+	e.Status = ComputeStatus(c, e.Result, c.Object.Status)
 	return e, errors.Join(errs...)
 }

@@ -130,13 +130,13 @@ func TestExplainStandstill(t *testing.T) {
 
 // Pods that Kubernetes refuses are explained by the events among the objects.
 func TestObserveRefusedPod(t *testing.T) {
-	c := ct.Cluster("demo", ct.Bootstrapped)
-	f := ct.Settled(c)
+	cc := ct.Cluster("demo", ct.Bootstrapped)
+	f := ct.Settled(cc)
 	f.Pods.Remove(f.Pods.Get(ct.Namespace, "demo-store-2"))
 	event := &corev1.Event{Message: "create Pod demo-store-2 in StatefulSet demo-store failed error: exceeded quota"}
-	v, err := ObserveObjects(controller.Options{ClusterResources: true}, c, append(f.Objects(), event), ct.PDState(c, ct.Stores(3)), ct.Now())
+	c, err := ObserveObjects(controller.Options{ClusterResources: true}, cc, append(f.Objects(), event), ct.PDState(cc, ct.Stores(3)), ct.Now())
 	require.NoError(t, err)
-	e, err := Explain(t.Context(), v)
+	e, err := Explain(t.Context(), c)
 	require.NoError(t, err)
 	require.NotEmpty(t, e.Problems)
 	assert.Equal(t, "Kubernetes refuses to create pod demo-store-2: exceeded quota", e.Problems[0].Message)

@@ -25,33 +25,33 @@ const syncLimit = time.Minute
 
 // guardedSync runs a sync with a time limit and recovers from panics. Whatever is wrong with a cluster, it
 // neither blocks a worker for ever nor ends the process.
-func (c *Controller) guardedSync(ctx context.Context, k types.NamespacedName) (requeueAfter time.Duration, err error) {
-	if !c.Informers.HasSynced(k.Namespace) {
+func (ctl *Controller) guardedSync(ctx context.Context, k types.NamespacedName) (requeueAfter time.Duration, err error) {
+	if !ctl.Informers.HasSynced(k.Namespace) {
 		return cacheRetryDelay, nil // the caches of another namespace were filled first, and Run has started
 	}
 	timeoutCtx, cancel := context.WithTimeoutCause(ctx, syncLimit, fmt.Errorf("the sync took longer than %v", syncLimit))
 	defer cancel()
 	err = panics.Recover(func() error {
-		result, err := c.sync(timeoutCtx, k)
+		result, err := ctl.sync(timeoutCtx, k)
 		requeueAfter = result.RequeueAfter
 		return err
 	})
 	if panicked := (*panics.Panic)(nil); errors.As(err, &panicked) {
-		err = errors.Join(err, panics.Recover(func() error { return c.reportPanic(ctx, k, panicked) }))
+		err = errors.Join(err, panics.Recover(func() error { return ctl.reportPanic(ctx, k, panicked) }))
 	}
 	return requeueAfter, err
 }
 
 // reportPanic reports a panic during a sync by an Event and in the status. It leaves the rest of the status
 // alone, since computing that may be what panicked.
-func (c *Controller) reportPanic(ctx context.Context, k types.NamespacedName, panicked *panics.Panic) error {
-	object := c.Informers.Cluster(k)
+func (ctl *Controller) reportPanic(ctx context.Context, k types.NamespacedName, panicked *panics.Panic) error {
+	object := ctl.Informers.Cluster(k)
 	if object == nil {
 		return nil
 	}
 	var r manager.Result
 	r.AddProblem(v1alpha1.ReasonOperatorFailed, "the operator cannot sync this cluster because of a bug, and retries at least once a minute; report the stack trace in its log: %v", panicked)
-	c.eventReporter.report(object, r)
+	ctl.eventReporter.report(object, r)
 	next := object.DeepCopy()
 	next.Status.Message = r.Problems[0].Message
 	meta.SetStatusCondition(&next.Status.Conditions, metav1.Condition{
@@ -61,5 +61,5 @@ func (c *Controller) reportPanic(ctx context.Context, k types.NamespacedName, pa
 	if equality.Semantic.DeepEqual(next.Status, object.Status) {
 		return nil
 	}
-	return c.Controls.CellClusterControl.UpdateStatus(ctx, next)
+	return ctl.Controls.CellClusterControl.UpdateStatus(ctx, next)
 }

@@ -25,7 +25,7 @@ import (
 const eventBatchDelay = 20 * time.Millisecond
 
 // addHandlers registers the handlers that turn events into keys of the queue.
-func (c *Controller) addHandlers() error {
+func (ctl *Controller) addHandlers() error {
 	type typed interface {
 		Informer() cache.SharedIndexInformer
 	}
@@ -33,26 +33,26 @@ func (c *Controller) addHandlers() error {
 		return controller.Handler{Informer: i.Informer(), Matters: matters, Enqueue: enqueue}
 	}
 	var errs []error
-	for _, x := range c.Informers.Scopes {
-		errs = append(errs, c.Informers.AddHandlers(x,
-			on(x.Cells.Deepfabric().V1alpha1().CellClusters(), specChanged, c.enqueueCluster),
-			on(x.Kube.Apps().V1().StatefulSets(), specChanged, c.enqueueOwner),
-			on(x.Kube.Apps().V1().Deployments(), deploymentChanged, c.enqueueOwner),
-			on(x.Kube.Autoscaling().V2().HorizontalPodAutoscalers(), autoscalerChanged, c.enqueueOwner),
-			on(x.Budgets.Policy().V1().PodDisruptionBudgets(), specChanged, c.enqueueBudget),
-			on(x.Kube.Networking().V1().NetworkPolicies(), specChanged, c.enqueueOwner),
-			on(x.Kube.Core().V1().Services(), anyChange, c.enqueueOwner),
-			on(x.Kube.Core().V1().ConfigMaps(), anyChange, c.enqueueOwner),
-			on(x.Kube.Core().V1().Pods(), anyChange, c.enqueueOwner),
-			on(x.Kube.Core().V1().PersistentVolumeClaims(), anyChange, c.enqueueOwner),
+	for _, x := range ctl.Informers.Scopes {
+		errs = append(errs, ctl.Informers.AddHandlers(x,
+			on(x.Cells.Deepfabric().V1alpha1().CellClusters(), specChanged, ctl.enqueueCluster),
+			on(x.Kube.Apps().V1().StatefulSets(), specChanged, ctl.enqueueOwner),
+			on(x.Kube.Apps().V1().Deployments(), deploymentChanged, ctl.enqueueOwner),
+			on(x.Kube.Autoscaling().V2().HorizontalPodAutoscalers(), autoscalerChanged, ctl.enqueueOwner),
+			on(x.Budgets.Policy().V1().PodDisruptionBudgets(), specChanged, ctl.enqueueBudget),
+			on(x.Kube.Networking().V1().NetworkPolicies(), specChanged, ctl.enqueueOwner),
+			on(x.Kube.Core().V1().Services(), anyChange, ctl.enqueueOwner),
+			on(x.Kube.Core().V1().ConfigMaps(), anyChange, ctl.enqueueOwner),
+			on(x.Kube.Core().V1().Pods(), anyChange, ctl.enqueueOwner),
+			on(x.Kube.Core().V1().PersistentVolumeClaims(), anyChange, ctl.enqueueOwner),
 		))
 	}
-	if shared := c.Informers.Shared; shared != nil {
-		errs = append(errs, c.Informers.AddHandlers(nil,
-			on(shared.Core().V1().Nodes(), nodeChanged, c.enqueueNode),
-			on(shared.Core().V1().Nodes(), labelsChanged, c.enqueueOnDomainChange),
-			on(shared.Core().V1().PersistentVolumes(), anyChange, c.enqueueVolume),
-			on(shared.Storage().V1().StorageClasses(), anyChange, c.enqueueAll),
+	if shared := ctl.Informers.Shared; shared != nil {
+		errs = append(errs, ctl.Informers.AddHandlers(nil,
+			on(shared.Core().V1().Nodes(), nodeChanged, ctl.enqueueNode),
+			on(shared.Core().V1().Nodes(), labelsChanged, ctl.enqueueOnDomainChange),
+			on(shared.Core().V1().PersistentVolumes(), anyChange, ctl.enqueueVolume),
+			on(shared.Storage().V1().StorageClasses(), anyChange, ctl.enqueueAll),
 		))
 	}
 	return errors.Join(errs...)
@@ -112,64 +112,64 @@ func nodeReadyStatus(n *corev1.Node) corev1.ConditionStatus {
 	return corev1.ConditionUnknown
 }
 
-func (c *Controller) enqueueCluster(o metav1.Object) {
-	c.queue.Add(types.NamespacedName{Namespace: o.GetNamespace(), Name: o.GetName()})
+func (ctl *Controller) enqueueCluster(o metav1.Object) {
+	ctl.queue.Add(types.NamespacedName{Namespace: o.GetNamespace(), Name: o.GetName()})
 }
 
-func (c *Controller) enqueueOwner(o metav1.Object) {
+func (ctl *Controller) enqueueOwner(o metav1.Object) {
 	if cluster := o.GetLabels()[naming.LabelInstance]; cluster != "" {
-		c.queue.AddAfter(types.NamespacedName{Namespace: o.GetNamespace(), Name: cluster}, eventBatchDelay)
+		ctl.queue.AddAfter(types.NamespacedName{Namespace: o.GetNamespace(), Name: cluster}, eventBatchDelay)
 	}
 }
 
 // enqueueBudget enqueues the cluster that a disruption budget belongs to. A budget of somebody else may
 // select pods of any cluster in its namespace, so all of them are enqueued.
-func (c *Controller) enqueueBudget(budget metav1.Object) {
+func (ctl *Controller) enqueueBudget(budget metav1.Object) {
 	if budget.GetLabels()[naming.LabelManagedBy] == naming.ManagedBy {
-		c.enqueueOwner(budget)
+		ctl.enqueueOwner(budget)
 		return
 	}
-	for _, cluster := range c.Informers.Clusters() {
+	for _, cluster := range ctl.Informers.Clusters() {
 		if cluster.Namespace == budget.GetNamespace() {
-			c.enqueueCluster(cluster)
+			ctl.enqueueCluster(cluster)
 		}
 	}
 }
 
 // enqueueNode enqueues the clusters that have pods on a node.
-func (c *Controller) enqueueNode(node metav1.Object) {
-	for _, x := range c.Informers.Scopes {
+func (ctl *Controller) enqueueNode(node metav1.Object) {
+	for _, x := range ctl.Informers.Scopes {
 		for _, o := range x.Kube.Core().V1().Pods().Informer().GetStore().List() {
 			if p, ok := o.(*corev1.Pod); ok && p.Spec.NodeName == node.GetName() {
-				c.enqueueOwner(p)
+				ctl.enqueueOwner(p)
 			}
 		}
 	}
 }
 
 // enqueueVolume enqueues the cluster whose claim a volume is bound to.
-func (c *Controller) enqueueVolume(o metav1.Object) {
+func (ctl *Controller) enqueueVolume(o metav1.Object) {
 	volume, ok := o.(*corev1.PersistentVolume)
 	if !ok || volume.Spec.ClaimRef == nil {
 		return
 	}
 	ref := volume.Spec.ClaimRef
-	if claim := c.Informers.Claim(ref.Namespace, ref.Name); claim != nil {
-		c.enqueueOwner(claim)
+	if claim := ctl.Informers.Claim(ref.Namespace, ref.Name); claim != nil {
+		ctl.enqueueOwner(claim)
 	}
 }
 
-func (c *Controller) enqueueAll(metav1.Object) {
-	for _, cluster := range c.Informers.Clusters() {
-		c.enqueueCluster(cluster)
+func (ctl *Controller) enqueueAll(metav1.Object) {
+	for _, cluster := range ctl.Informers.Clusters() {
+		ctl.enqueueCluster(cluster)
 	}
 }
 
 func labelsChanged(old, new metav1.Object) bool { return !maps.Equal(old.GetLabels(), new.GetLabels()) }
 
 // enqueueOnDomainChange enqueues all clusters when the number of zones or nodes to spread over has changed.
-func (c *Controller) enqueueOnDomainChange(o metav1.Object) {
-	if c.Informers.RecountDomains() {
-		c.enqueueAll(o)
+func (ctl *Controller) enqueueOnDomainChange(o metav1.Object) {
+	if ctl.Informers.RecountDomains() {
+		ctl.enqueueAll(o)
 	}
 }

@@ -89,24 +89,24 @@ func TestNodeChanged(t *testing.T) {
 }
 
 // enqueuedClusters returns the clusters that a handler has enqueued.
-func enqueuedClusters(t *testing.T, do func(c *Controller)) []string {
+func enqueuedClusters(t *testing.T, do func(ctl *Controller)) []string {
 	t.Helper()
 	var out []string
 	synctest.Test(t, func(t *testing.T) {
-		c := newIdleController(t)
+		ctl := newIdleController(t)
 		for _, cluster := range []string{"demo", "other"} {
 			x := ct.Cluster(cluster)
-			must(t, c.Informers.Scope("").Cells.Deepfabric().V1alpha1().CellClusters().Informer().GetStore().Add(x))
-			must(t, c.Informers.Scope("").Kube.Core().V1().Pods().Informer().GetStore().Add(ct.Pod(x, naming.Store, 0, ct.OnNode("node-of-"+cluster))))
-			must(t, c.Informers.Scope("").Kube.Core().V1().Pods().Informer().GetStore().Add(ct.Pod(x, naming.Store, 1, ct.OnNode("shared"))))
-			must(t, c.Informers.Scope("").Kube.Core().V1().PersistentVolumeClaims().Informer().GetStore().Add(ct.Claim(x, naming.Store, 0)))
+			must(t, ctl.Informers.Scope("").Cells.Deepfabric().V1alpha1().CellClusters().Informer().GetStore().Add(x))
+			must(t, ctl.Informers.Scope("").Kube.Core().V1().Pods().Informer().GetStore().Add(ct.Pod(x, naming.Store, 0, ct.OnNode("node-of-"+cluster))))
+			must(t, ctl.Informers.Scope("").Kube.Core().V1().Pods().Informer().GetStore().Add(ct.Pod(x, naming.Store, 1, ct.OnNode("shared"))))
+			must(t, ctl.Informers.Scope("").Kube.Core().V1().PersistentVolumeClaims().Informer().GetStore().Add(ct.Claim(x, naming.Store, 0)))
 		}
-		do(c)
+		do(ctl)
 		time.Sleep(eventBatchDelay)
 		synctest.Wait()
-		for c.queue.Len() > 0 {
-			k, _ := c.queue.Get()
-			c.queue.Done(k)
+		for ctl.queue.Len() > 0 {
+			k, _ := ctl.queue.Get()
+			ctl.queue.Done(k)
 			out = append(out, k.String())
 		}
 	})
@@ -124,26 +124,26 @@ func TestEnqueue(t *testing.T) {
 		return &corev1.PersistentVolume{Spec: corev1.PersistentVolumeSpec{ClaimRef: &corev1.ObjectReference{Namespace: namespace, Name: claim}}}
 	}
 	tests := map[string]struct {
-		do   func(c *Controller)
+		do   func(ctl *Controller)
 		want []string
 	}{
-		"a cluster":              {func(c *Controller) { c.enqueueCluster(ct.Cluster("demo")) }, []string{"ns/demo"}},
-		"an object of a cluster": {func(c *Controller) { c.enqueueOwner(pod) }, []string{"ns/demo"}},
-		"many events are one": {func(c *Controller) {
+		"a cluster":              {func(ctl *Controller) { ctl.enqueueCluster(ct.Cluster("demo")) }, []string{"ns/demo"}},
+		"an object of a cluster": {func(ctl *Controller) { ctl.enqueueOwner(pod) }, []string{"ns/demo"}},
+		"many events are one": {func(ctl *Controller) {
 			for range 10 {
-				c.enqueueOwner(pod)
+				ctl.enqueueOwner(pod)
 			}
 		}, []string{"ns/demo"}},
-		"an object of nobody":             {func(c *Controller) { c.enqueueOwner(&corev1.Pod{}) }, nil},
-		"a node":                          {func(c *Controller) { c.enqueueNode(ct.Node("node-of-demo")) }, []string{"ns/demo"}},
-		"a node of two":                   {func(c *Controller) { c.enqueueNode(ct.Node("shared")) }, []string{"ns/demo", "ns/other"}},
-		"a node of none":                  {func(c *Controller) { c.enqueueNode(ct.Node("x")) }, nil},
-		"a volume":                        {func(c *Controller) { c.enqueueVolume(boundTo("ns", "data-demo-store-0")) }, []string{"ns/demo"}},
-		"a volume of another's claim":     {func(c *Controller) { c.enqueueVolume(boundTo("ns", "theirs")) }, nil},
-		"a volume that is not bound":      {func(c *Controller) { c.enqueueVolume(&corev1.PersistentVolume{}) }, nil},
-		"a volume of a namespace unknown": {func(c *Controller) { c.enqueueVolume(boundTo("elsewhere", "data-demo-store-0")) }, nil},
-		"all":                             {func(c *Controller) { c.enqueueAll(nil) }, []string{"ns/demo", "ns/other"}},
-		"news of PD":                      {func(c *Controller) { c.enqueueKey("ns/demo") }, []string{"ns/demo"}},
+		"an object of nobody":             {func(ctl *Controller) { ctl.enqueueOwner(&corev1.Pod{}) }, nil},
+		"a node":                          {func(ctl *Controller) { ctl.enqueueNode(ct.Node("node-of-demo")) }, []string{"ns/demo"}},
+		"a node of two":                   {func(ctl *Controller) { ctl.enqueueNode(ct.Node("shared")) }, []string{"ns/demo", "ns/other"}},
+		"a node of none":                  {func(ctl *Controller) { ctl.enqueueNode(ct.Node("x")) }, nil},
+		"a volume":                        {func(ctl *Controller) { ctl.enqueueVolume(boundTo("ns", "data-demo-store-0")) }, []string{"ns/demo"}},
+		"a volume of another's claim":     {func(ctl *Controller) { ctl.enqueueVolume(boundTo("ns", "theirs")) }, nil},
+		"a volume that is not bound":      {func(ctl *Controller) { ctl.enqueueVolume(&corev1.PersistentVolume{}) }, nil},
+		"a volume of a namespace unknown": {func(ctl *Controller) { ctl.enqueueVolume(boundTo("elsewhere", "data-demo-store-0")) }, nil},
+		"all":                             {func(ctl *Controller) { ctl.enqueueAll(nil) }, []string{"ns/demo", "ns/other"}},
+		"news of PD":                      {func(ctl *Controller) { ctl.enqueueKey("ns/demo") }, []string{"ns/demo"}},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) { assert.ElementsMatch(t, test.want, enqueuedClusters(t, test.do)) })
@@ -153,17 +153,17 @@ func TestEnqueue(t *testing.T) {
 // A sync finds every kind of object that the controls write.
 func TestCacheLookup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newIdleController(t)
+		ctl := newIdleController(t)
 		k := types.NamespacedName{Namespace: "ns", Name: "demo"}
-		kube := c.Informers.Scope("").Kube
+		kube := ctl.Informers.Scope("").Kube
 		meta := metav1.ObjectMeta{Namespace: "ns", Name: "x"}
 		cluster := ct.Cluster("demo")
-		must(t, c.Informers.Scope("").Cells.Deepfabric().V1alpha1().CellClusters().Informer().GetStore().Add(cluster))
+		must(t, ctl.Informers.Scope("").Cells.Deepfabric().V1alpha1().CellClusters().Informer().GetStore().Add(cluster))
 		must(t, kube.Core().V1().Services().Informer().GetStore().Add(&corev1.Service{ObjectMeta: meta}))
 		must(t, kube.Core().V1().ConfigMaps().Informer().GetStore().Add(&corev1.ConfigMap{ObjectMeta: meta}))
 		must(t, kube.Core().V1().Pods().Informer().GetStore().Add(&corev1.Pod{ObjectMeta: meta}))
 		must(t, kube.Core().V1().PersistentVolumeClaims().Informer().GetStore().Add(&corev1.PersistentVolumeClaim{ObjectMeta: meta}))
-		find := c.Informers.CacheLookup(k)
+		find := ctl.Informers.CacheLookup(k)
 		assert.Equal(t, cluster, find(refOf("CellCluster", "demo")))
 		for _, kind := range []string{"Service", "ConfigMap", "Pod", "PersistentVolumeClaim"} {
 			assert.NotNil(t, find(refOf(kind, "x")), kind)

@@ -87,14 +87,14 @@ func TestForeignPDAtOldAddress(t *testing.T) {
 }
 
 // runController runs a controller without a simulation until the test ends.
-func runController(t *testing.T, c *Controller) {
+func runController(t *testing.T, ctl *Controller) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		defer c.queue.ShutDown()
-		if c.Informers.Start(ctx) == nil {
-			c.Run(ctx)
+		defer ctl.queue.ShutDown()
+		if ctl.Informers.Start(ctx) == nil {
+			ctl.Run(ctx)
 		}
 	}()
 	t.Cleanup(func() {
@@ -116,7 +116,7 @@ func TestMissingNamespace(t *testing.T) {
 		}
 		return do()
 	}})
-	c, err := newTestController(controller.Options{Kube: api.Kube, Cells: api.Cells, Events: &ct.Events{}, PD: ct.FarmPDFactory(pdsim.NewFarm()),
+	ctl, err := newTestController(controller.Options{Kube: api.Kube, Cells: api.Cells, Events: &ct.Events{}, PD: ct.FarmPDFactory(pdsim.NewFarm()),
 		LauncherImage: ct.LauncherImage, Namespaces: []string{ct.Namespace, "gone"}, WatchFailed: func(namespace string) {
 			if namespace == "gone" {
 				refused.Add(1)
@@ -125,7 +125,7 @@ func TestMissingNamespace(t *testing.T) {
 			}
 		}})
 	require.NoError(t, err)
-	runController(t, c)
+	runController(t, ctl)
 	for _, namespace := range []string{ct.Namespace, "gone"} {
 		cluster := clusterWithoutDefaults("demo")
 		cluster.Namespace = namespace
@@ -139,7 +139,7 @@ func TestMissingNamespace(t *testing.T) {
 		}
 	}
 	require.Eventually(t, made(ct.Namespace), time.Minute, 10*time.Millisecond, "nothing is done in the namespace that is there")
-	assert.True(t, c.Informers.Ready())
+	assert.True(t, ctl.Informers.Ready())
 	assert.False(t, made("gone")())
 	assert.NotZero(t, refused.Load())
 	assert.Zero(t, others.Load())
@@ -164,11 +164,11 @@ func (f *panickingManager) Problems(*observed.Cluster) manager.Result { return m
 func TestPanicIsIsolated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		api, events := sim.NewAPI(), &ct.Events{}
-		c, err := newTestController(controller.Options{Kube: api.Kube, Cells: api.Cells, Events: events, PD: ct.FarmPDFactory(pdsim.NewFarm()), LauncherImage: ct.LauncherImage, Workers: 1})
+		ctl, err := newTestController(controller.Options{Kube: api.Kube, Cells: api.Cells, Events: events, PD: ct.FarmPDFactory(pdsim.NewFarm()), LauncherImage: ct.LauncherImage, Workers: 1})
 		require.NoError(t, err)
 		fault := &panickingManager{}
-		c.managers.all = append([]manager.Manager{fault}, c.managers.all...)
-		runController(t, c)
+		ctl.managers.all = append([]manager.Manager{fault}, ctl.managers.all...)
+		runController(t, ctl)
 		clusters := api.OtherCells.DeepfabricV1alpha1().CellClusters(ct.Namespace)
 		for _, name := range []string{"odd", "demo"} {
 			_, err := clusters.Create(t.Context(), clusterWithoutDefaults(name), metav1.CreateOptions{})

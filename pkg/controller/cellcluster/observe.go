@@ -34,17 +34,17 @@ func ObserveObjects(
 			return nil, err
 		}
 	}
-	v := deps.Observe(object, state, now)
-	v.UncreatedPods = findMissingPods(v)
+	c := deps.Observe(object, state, now)
+	c.UncreatedPods = findMissingPods(c)
 	refusals := parseRefusals(events)
-	for component, x := range v.UncreatedPods {
+	for component, x := range c.UncreatedPods {
 		if x.Pod != "" {
 			x.Message = refusals[x.Pod]
 		}
 		if x.Since = now; x.Message != "" {
 			x.Since = now.Add(-eventsListInterval) // Kubernetes has tried, so the pod is overdue
 		}
-		v.UncreatedPods[component] = x
+		c.UncreatedPods[component] = x
 	}
-	return v, nil
+	return c, nil
 }

@@ -14,26 +14,26 @@ import (
 
 // recordOperation records the progress of a cluster's operation in the metrics. Between two steps, while pods
 // start, an operation may have nothing to decide. It is still under way until nothing is awaited any more.
-func (c *Controller) recordOperation(k types.NamespacedName, v *observed.Cluster, r *manager.Result, err error) {
-	if c.Operations == nil {
+func (ctl *Controller) recordOperation(k types.NamespacedName, c *observed.Cluster, r *manager.Result, err error) {
+	if ctl.Operations == nil {
 		return
 	}
 	failed := err != nil && !controller.OnlyConflicts(err)
 	switch {
 	case r.Operation != nil:
-		c.Operations.RecordRunning(k, r.Operation.Type, failed, v.Now)
+		ctl.Operations.RecordRunning(k, r.Operation.Type, failed, c.Now)
 	case r.Repairs:
-		c.Operations.RecordRunning(k, v1alpha1.ReasonRepairing, failed, v.Now)
+		ctl.Operations.RecordRunning(k, v1alpha1.ReasonRepairing, failed, c.Now)
 	case len(r.Held) > 0:
-		c.Operations.RecordAbandoned(k) // a window has closed
+		ctl.Operations.RecordAbandoned(k) // a window has closed
 	case len(r.Waits) == 0 && len(r.Problems) == 0 && err == nil:
-		c.Operations.RecordDone(k, v.Now)
+		ctl.Operations.RecordDone(k, c.Now)
 	}
 }
 
 // recordAbandoned records that the operator no longer changes a cluster.
-func (c *Controller) recordAbandoned(k types.NamespacedName) {
-	if c.Operations != nil {
-		c.Operations.RecordAbandoned(k)
+func (ctl *Controller) recordAbandoned(k types.NamespacedName) {
+	if ctl.Operations != nil {
+		ctl.Operations.RecordAbandoned(k)
 	}
 }

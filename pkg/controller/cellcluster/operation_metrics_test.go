@@ -50,8 +50,8 @@ func TestRecordOperation(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			h := &fakeOperationMetrics{}
-			c := &Controller{Dependencies: &controller.Dependencies{Options: controller.Options{Operations: h}}}
-			c.recordOperation(types.NamespacedName{Name: "demo"}, ct.NewFakeDependencies().Observe(ct.Cluster("demo"), nil), &test.result, test.err)
+			ctl := &Controller{Dependencies: &controller.Dependencies{Options: controller.Options{Operations: h}}}
+			ctl.recordOperation(types.NamespacedName{Name: "demo"}, ct.NewFakeDependencies().Observe(ct.Cluster("demo"), nil), &test.result, test.err)
 			assert.Equal(t, fmt.Sprint(test.want), fmt.Sprint(*h))
 		})
 	}

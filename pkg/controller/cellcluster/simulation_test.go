@@ -63,7 +63,7 @@ func newTestController(o controller.Options) (*Controller, error) {
 // startController starts a controller. Calling it again after stopController restarts the operator.
 func (s *simulation) startController() {
 	s.t.Helper()
-	c, err := newTestController(controller.Options{
+	ctl, err := newTestController(controller.Options{
 		Kube: s.Kube, Cells: s.Cells, Events: s.events, PD: ct.FarmPDFactory(s.farm),
 		LauncherImage: ct.LauncherImage, ClusterResources: true, ReadKeys: s.readKeys,
 	})
@@ -72,13 +72,13 @@ func (s *simulation) startController() {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		defer c.queue.ShutDown() // in case Run is never reached
-		if c.Informers.Start(ctx) == nil {
-			c.Run(ctx)
+		defer ctl.queue.ShutDown() // in case Run is never reached
+		if ctl.Informers.Start(ctx) == nil {
+			ctl.Run(ctx)
 		}
 	}()
 	stopped := false
-	s.controller = c
+	s.controller = ctl
 	s.stopController = func() {
 		if !stopped {
 			stopped = true

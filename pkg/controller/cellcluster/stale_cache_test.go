@@ -24,14 +24,14 @@ import (
 func TestStaleCaches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		api := sim.NewAPI()
-		c, err := newTestController(controller.Options{Kube: api.Kube, Cells: api.Cells, Events: &ct.Events{}, PD: ct.FarmPDFactory(pdsim.NewFarm()), LauncherImage: ct.LauncherImage})
+		ctl, err := newTestController(controller.Options{Kube: api.Kube, Cells: api.Cells, Events: &ct.Events{}, PD: ct.FarmPDFactory(pdsim.NewFarm()), LauncherImage: ct.LauncherImage})
 		require.NoError(t, err)
-		defer c.queue.ShutDown()
+		defer ctl.queue.ShutDown()
 		k := types.NamespacedName{Namespace: ct.Namespace, Name: "demo"}
 		sync := func() (time.Duration, []string) {
 			t.Helper()
 			api.ResetRequests()
-			result, err := c.sync(t.Context(), k)
+			result, err := ctl.sync(t.Context(), k)
 			require.NoError(t, err)
 			return result.RequeueAfter, api.Requests()
 		}
@@ -42,7 +42,7 @@ func TestStaleCaches(t *testing.T) {
 		// The informers do not run, so the caches contain only what the test puts into them.
 		cluster, err := api.OtherCells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Create(t.Context(), clusterWithoutDefaults("demo"), metav1.CreateOptions{})
 		require.NoError(t, err)
-		cells := c.Informers.Scope("").Cells.Deepfabric().V1alpha1().CellClusters().Informer().GetStore()
+		cells := ctl.Informers.Scope("").Cells.Deepfabric().V1alpha1().CellClusters().Informer().GetStore()
 		require.NoError(t, cells.Add(cluster))
 		_, requests = sync()
 		require.NotEmpty(t, requests)
@@ -55,7 +55,7 @@ func TestStaleCaches(t *testing.T) {
 		// One visible write is not enough.
 		service, err := api.OtherKube.CoreV1().Services(ct.Namespace).Get(t.Context(), "demo-pd", metav1.GetOptions{})
 		require.NoError(t, err)
-		require.NoError(t, c.Informers.Scope("").Kube.Core().V1().Services().Informer().GetStore().Add(service))
+		require.NoError(t, ctl.Informers.Scope("").Kube.Core().V1().Services().Informer().GetStore().Add(service))
 		_, requests = sync()
 		assert.Empty(t, requests)
 

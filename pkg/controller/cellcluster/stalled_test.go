@@ -42,12 +42,12 @@ func TestStalled(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			c := ct.Cluster("demo", ct.Bootstrapped)
-			v := ct.Settled(c).Observe(c, ct.PDState(c, ct.Stores(3)))
-			before := ComputeStatus(v, problem, c.Status)
+			cc := ct.Cluster("demo", ct.Bootstrapped)
+			c := ct.Settled(cc).Observe(cc, ct.PDState(cc, ct.Stores(3)))
+			before := ComputeStatus(c, problem, cc.Status)
 			assert.False(t, meta.IsStatusConditionTrue(before.Conditions, v1alpha1.ConditionStalled))
-			later := *v
-			later.Now, later.Object.Spec.Paused = v.Now.Add(test.after), test.paused
+			later := *c
+			later.Now, later.Object.Spec.Paused = c.Now.Add(test.after), test.paused
 			after := ComputeStatus(&later, test.result, before)
 			stalled := meta.FindStatusCondition(after.Conditions, v1alpha1.ConditionStalled)
 			assert.Equal(t, test.want, stalled.Status)
@@ -61,31 +61,31 @@ func TestStalled(t *testing.T) {
 // Tools look at conditions only if the status is about the present generation. A stalled cluster must therefore carry
 // it, although its spec has not been applied, and Ready must not.
 func TestStalledGeneration(t *testing.T) {
-	c := ct.Cluster("demo", ct.Bootstrapped)
-	c.Generation = 4
-	f, state := ct.Settled(c), ct.PDState(c, ct.Stores(3))
-	applied := ComputeStatus(f.Observe(c, state), manager.Result{SpecApplied: true}, c.Status)
-	c.Generation = 5
-	v := f.Observe(c, state)
+	cc := ct.Cluster("demo", ct.Bootstrapped)
+	cc.Generation = 4
+	f, state := ct.Settled(cc), ct.PDState(cc, ct.Stores(3))
+	applied := ComputeStatus(f.Observe(cc, state), manager.Result{SpecApplied: true}, cc.Status)
+	cc.Generation = 5
+	c := f.Observe(cc, state)
 	generations := func(s *v1alpha1.CellClusterStatus) [2]int64 {
 		return [2]int64{s.ObservedGeneration, meta.FindStatusCondition(s.Conditions, v1alpha1.ConditionReady).ObservedGeneration}
 	}
 
 	problem := resultWithProblem("Service demo-pd belongs to somebody else")
-	refused := ComputeStatus(v, problem, applied)
+	refused := ComputeStatus(c, problem, applied)
 	assert.Equal(t, [2]int64{4, 4}, generations(&refused))
-	v.Now = v.Now.Add(stallPeriod)
-	stalled := ComputeStatus(v, problem, refused)
+	c.Now = c.Now.Add(stallPeriod)
+	stalled := ComputeStatus(c, problem, refused)
 	assert.Equal(t, [2]int64{5, 4}, generations(&stalled))
-	v.Now = v.Now.Add(time.Minute)
-	assert.Equal(t, stalled, ComputeStatus(v, problem, stalled), "the cluster stays Stalled")
+	c.Now = c.Now.Add(time.Minute)
+	assert.Equal(t, stalled, ComputeStatus(c, problem, stalled), "the cluster stays Stalled")
 
 	problem.RetentionFailed = true
-	assert.EqualValues(t, 4, ComputeStatus(v, problem, refused).ObservedGeneration, "the volumes are not safe yet")
+	assert.EqualValues(t, 4, ComputeStatus(c, problem, refused).ObservedGeneration, "the volumes are not safe yet")
 
-	gone := ComputeStatus(v, manager.Result{}, stalled)
+	gone := ComputeStatus(c, manager.Result{}, stalled)
 	assert.Equal(t, [2]int64{4, 4}, generations(&gone), "the obstacle is gone, but the spec is not applied yet")
-	done := ComputeStatus(v, manager.Result{SpecApplied: true}, stalled)
+	done := ComputeStatus(c, manager.Result{SpecApplied: true}, stalled)
 	assert.Equal(t, [2]int64{5, 5}, generations(&done))
 }
 
@@ -102,9 +102,9 @@ func TestFirstStatus(t *testing.T) {
 
 // Clients get no answers although all members look well. That is a problem, and the cluster is not Ready.
 func TestUnansweredRequests(t *testing.T) {
-	c := ct.Cluster("demo", ct.Bootstrapped)
-	v := ct.Settled(c).Observe(c, ct.PDState(c, ct.Stores(3)))
-	v.Serving = &prober.State{Message: "no store leads the cell of key a"}
+	cc := ct.Cluster("demo", ct.Bootstrapped)
+	c := ct.Settled(cc).Observe(cc, ct.PDState(cc, ct.Stores(3)))
+	c.Serving = &prober.State{Message: "no store leads the cell of key a"}
 	for name, test := range map[string]struct {
 		result manager.Result
 		want   string
@@ -115,8 +115,8 @@ func TestUnansweredRequests(t *testing.T) {
 		"something is known":      {resultWithProblem("x"), "PodFailing"},
 	} {
 		r := test.result
-		reportUnansweredRequests(&r, v)
-		s := ComputeStatus(v, r, c.Status)
+		reportUnansweredRequests(&r, c)
+		s := ComputeStatus(c, r, cc.Status)
 		ready := meta.FindStatusCondition(s.Conditions, v1alpha1.ConditionReady)
 		assert.Equal(t, metav1.ConditionFalse, ready.Status, name)
 		assert.Equal(t, test.want, ready.Reason, name)

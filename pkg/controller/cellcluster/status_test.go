@@ -243,10 +243,10 @@ func TestStatusKeepsKnownFacts(t *testing.T) {
 }
 
 func TestConditionTransitionTimes(t *testing.T) {
-	c := ct.Cluster("demo", ct.Bootstrapped)
-	v := ct.Settled(c).Observe(c, ct.PDState(c, ct.Stores(3)))
-	first := ComputeStatus(v, manager.Result{}, c.Status)
-	later := *v
+	cc := ct.Cluster("demo", ct.Bootstrapped)
+	c := ct.Settled(cc).Observe(cc, ct.PDState(cc, ct.Stores(3)))
+	first := ComputeStatus(c, manager.Result{}, cc.Status)
+	later := *c
 	later.Now = ct.Now().Add(10 * time.Second)
 	second := ComputeStatus(&later, resultWithWait("Repairing", "x"), first)
 	for kind, changed := range map[string]bool{"Ready": true, "Available": false, "Progressing": true, "Degraded": false, "Paused": false} {
@@ -284,20 +284,20 @@ func TestEvenPDsAreAllowed(t *testing.T) {
 }
 
 func TestOperationSince(t *testing.T) {
-	c := ct.Cluster("demo", ct.Bootstrapped)
-	v := ct.Settled(c).Observe(c, ct.PDState(c, ct.Stores(3)))
-	first := ComputeStatus(v, resultWithOperation(manager.Scaling), c.Status)
+	cc := ct.Cluster("demo", ct.Bootstrapped)
+	c := ct.Settled(cc).Observe(cc, ct.PDState(cc, ct.Stores(3)))
+	first := ComputeStatus(c, resultWithOperation(manager.Scaling), cc.Status)
 	require.NotNil(t, first.Operation)
 	assert.Equal(t, ct.Now(), first.Operation.Since.UTC())
-	v.Now = ct.Now().Add(time.Minute)
+	c.Now = ct.Now().Add(time.Minute)
 	r := resultWithOperation(manager.Scaling)
 	r.Operation.Message = "another word"
-	second := ComputeStatus(v, r, first)
+	second := ComputeStatus(c, r, first)
 	assert.Equal(t, ct.Now(), second.Operation.Since.UTC())
 	assert.Equal(t, "another word", second.Operation.Message)
 	r.Operation.Step = "next"
-	assert.Equal(t, ct.Now().Add(time.Minute), ComputeStatus(v, r, second).Operation.Since.UTC())
-	assert.Nil(t, ComputeStatus(v, manager.Result{}, second).Operation)
+	assert.Equal(t, ct.Now().Add(time.Minute), ComputeStatus(c, r, second).Operation.Since.UTC())
+	assert.Nil(t, ComputeStatus(c, manager.Result{}, second).Operation)
 }
 
 // The status of an unchanged cluster stays the same as time passes. Otherwise each sync would write it.
@@ -329,26 +329,26 @@ func TestStatusIsStable(t *testing.T) {
 	}
 	for name, w := range worlds {
 		t.Run(name, func(t *testing.T) {
-			v := w.fakes.Observe(w.cluster, w.state)
-			first := ComputeStatus(v, decideAll(t, v), w.cluster.Status)
-			later := *v
-			later.Now = v.Now.Add(4 * time.Second)
+			c := w.fakes.Observe(w.cluster, w.state)
+			first := ComputeStatus(c, decideAll(t, c), w.cluster.Status)
+			later := *c
+			later.Now = c.Now.Add(4 * time.Second)
 			assert.Equal(t, first, ComputeStatus(&later, decideAll(t, &later), first))
 		})
 	}
 }
 
 // decideAll returns what the managers and operations decide about an observed cluster. All their writes fail.
-func decideAll(t *testing.T, v *observed.Cluster) manager.Result {
+func decideAll(t *testing.T, c *observed.Cluster) manager.Result {
 	t.Helper()
-	c := newIdleController(t)
+	ctl := newIdleController(t)
 	var r manager.Result
-	for _, m := range c.managers.all {
-		x, _ := m.Sync(t.Context(), v)
+	for _, m := range ctl.managers.all {
+		x, _ := m.Sync(t.Context(), c)
 		r.Merge(x)
 	}
-	for _, o := range c.managers.operations {
-		if step := o.Decide(v); step != nil {
+	for _, o := range ctl.managers.operations {
+		if step := o.Decide(c); step != nil {
 			r.Operation = step.ToStatus()
 			r.AddWait(step.Type, "%s", step.Message)
 			break
@@ -364,10 +364,10 @@ func newIdleController(t *testing.T) *Controller {
 	refuse := func(clienttesting.Action) (bool, runtime.Object, error) { return true, nil, errors.New("refused") }
 	api.Kube.PrependReactor("*", "*", refuse)
 	api.Cells.PrependReactor("*", "*", refuse)
-	c, err := newTestController(controller.Options{Kube: api.Kube, Cells: api.Cells, Events: &ct.Events{}, PD: ct.FarmPDFactory(pdsim.NewFarm()), LauncherImage: ct.LauncherImage, ClusterResources: true})
+	ctl, err := newTestController(controller.Options{Kube: api.Kube, Cells: api.Cells, Events: &ct.Events{}, PD: ct.FarmPDFactory(pdsim.NewFarm()), LauncherImage: ct.LauncherImage, ClusterResources: true})
 	require.NoError(t, err)
-	t.Cleanup(c.queue.ShutDown)
-	return c
+	t.Cleanup(ctl.queue.ShutDown)
+	return ctl
 }
 
 // withoutCells removes the cells from PD's answer. withCellsOn puts all cells on the given stores.

@@ -45,8 +45,8 @@ func newStatusWriter(w control.CellClusterControl, now func() time.Time) *status
 
 // write computes the status of an observed cluster and writes it if it differs from the object's. It returns how long to
 // wait before the next call if it is too early to write, or if time alone may change the status; otherwise 0.
-func (w *statusWriter) write(ctx context.Context, v *observed.Cluster, r manager.Result, object *v1alpha1.CellCluster) (time.Duration, error) {
-	want := ComputeStatus(v, r, object.Status)
+func (w *statusWriter) write(ctx context.Context, c *observed.Cluster, r manager.Result, object *v1alpha1.CellCluster) (time.Duration, error) {
+	want := ComputeStatus(c, r, object.Status)
 	next := time.Duration(0)
 	if meta.IsStatusConditionTrue(want.Conditions, v1alpha1.ConditionDegraded) {
 		next = stallCheckInterval

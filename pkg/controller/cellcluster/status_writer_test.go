@@ -43,12 +43,12 @@ func newStatusFixture(c *v1alpha1.CellCluster) *statusFixture {
 func (d *statusFixture) write(t *testing.T, message string) (time.Duration, bool) {
 	t.Helper()
 	before := len(d.clusters.Written)
-	v := d.Observe(d.object, ct.PDState(d.object, ct.Stores(3)))
+	c := d.Observe(d.object, ct.PDState(d.object, ct.Stores(3)))
 	var r manager.Result
 	if message != "" {
 		r.AddWait(v1alpha1.ReasonWaitingForPods, "%s", message)
 	}
-	again, err := d.statusWriter.write(t.Context(), v, r, d.object)
+	again, err := d.statusWriter.write(t.Context(), c, r, d.object)
 	require.NoError(t, err)
 	wrote := len(d.clusters.Written) > before
 	if wrote {
@@ -137,8 +137,8 @@ func TestStatusWriteFailures(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			d := newStatusFixture(ct.Cluster("demo", ct.Bootstrapped))
 			d.clusters.Err = test.err
-			v := d.Observe(d.object, ct.PDState(d.object, ct.Stores(3)))
-			_, err := d.statusWriter.write(t.Context(), v, manager.Result{}, d.object)
+			c := d.Observe(d.object, ct.PDState(d.object, ct.Stores(3)))
+			_, err := d.statusWriter.write(t.Context(), c, manager.Result{}, d.object)
 			if test.told {
 				assert.ErrorIs(t, err, test.err)
 			} else {

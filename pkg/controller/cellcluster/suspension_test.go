@@ -155,23 +155,23 @@ func TestSuspendedClusterLosesVolume(t *testing.T) {
 
 // Nobody expects a waking cluster to serve already, unless a problem has kept it from that for long.
 func TestFailedWaking(t *testing.T) {
-	c := ct.Cluster("demo", ct.Bootstrapped)
-	f := ct.Settled(c)
+	cc := ct.Cluster("demo", ct.Bootstrapped)
+	f := ct.Settled(cc)
 	d := f.Deployments.Get(ct.Namespace, "demo-proxy").DeepCopy()
 	metav1.SetMetaDataAnnotation(&d.ObjectMeta, naming.AnnotationSuspended, "2")
 	d.Spec.Replicas = new(int32(0))
 	f.Add(d)
 	problem := resultWithProblem("store 2 in pod demo-store-1 does not report to PD")
 	problem.WillReplace = true // the operator means to, but cannot while PD has no quorum
-	v := f.Observe(c, nil)
-	s := ComputeStatus(v, problem, c.Status)
+	c := f.Observe(cc, nil)
+	s := ComputeStatus(c, problem, cc.Status)
 	assert.Equal(t, v1alpha1.PhaseWaking, s.Phase)
-	v.Now = v.Now.Add(stallPeriod - time.Second)
-	s = ComputeStatus(v, problem, s)
+	c.Now = c.Now.Add(stallPeriod - time.Second)
+	s = ComputeStatus(c, problem, s)
 	assert.Equal(t, v1alpha1.PhaseWaking, s.Phase)
-	v.Now = v.Now.Add(time.Second)
-	s = ComputeStatus(v, problem, s)
+	c.Now = c.Now.Add(time.Second)
+	s = ComputeStatus(c, problem, s)
 	assert.Equal(t, v1alpha1.PhaseDegraded, s.Phase)
-	s = ComputeStatus(v, resultWithWait("WaitingForStores", "proxies wait"), s)
+	s = ComputeStatus(c, resultWithWait("WaitingForStores", "proxies wait"), s)
 	assert.Equal(t, v1alpha1.PhaseWaking, s.Phase)
 }

@@ -42,85 +42,85 @@ const cacheRetryDelay = 250 * time.Millisecond
 // objects of an earlier cluster with the same name are gone.
 //
 // sync returns what it has found. The next sync comes after RequeueAfter, or with a change if that is 0.
-func (c *Controller) sync(ctx context.Context, k types.NamespacedName) (manager.Result, error) {
-	object := c.Informers.Cluster(k)
+func (ctl *Controller) sync(ctx context.Context, k types.NamespacedName) (manager.Result, error) {
+	object := ctl.Informers.Cluster(k)
 	if object == nil {
-		c.forgetCluster(k)
+		ctl.forgetCluster(k)
 		return manager.Result{}, nil
 	}
-	if ready, ref := c.Consistency.EnsureReady(k, c.Informers.CacheLookup(k)); !ready {
+	if ready, ref := ctl.Consistency.EnsureReady(k, ctl.Informers.CacheLookup(k)); !ready {
 		klog.FromContext(ctx).V(4).Info("Waiting for the cache", "kind", ref.Kind, "object", ref.Name)
 		return manager.Result{RequeueAfter: cacheRetryDelay}, nil
 	}
-	if before, seen := c.uids.Load(k); seen && before != object.UID {
-		c.forgetCluster(k) // the cluster was deleted and recreated since the last sync
+	if before, seen := ctl.uids.Load(k); seen && before != object.UID {
+		ctl.forgetCluster(k) // the cluster was deleted and recreated since the last sync
 	}
-	c.uids.Store(k, object.UID)
-	v := c.observe(ctx, object)
-	staleOwner, suspended := v.ObjectWithStaleOwner(), suspension.IsDue(v)
+	ctl.uids.Store(k, object.UID)
+	c := ctl.observe(ctx, object)
+	staleOwner, suspended := c.ObjectWithStaleOwner(), suspension.IsDue(c)
 
 	var result manager.Result
 	var errs []error
 	if staleOwner == "" { // otherwise the volumes are deleted with the earlier cluster
-		errs = append(errs, c.managers.volumes.ApplyRetention(ctx, v))
+		errs = append(errs, ctl.managers.volumes.ApplyRetention(ctx, c))
 		result.RetentionFailed = errs[0] != nil
 	}
 	switch {
-	case v.Object.DeletionTimestamp != nil:
-		c.stopPolling(k)
-		c.recordAbandoned(k)
-		requeueAfter, err := c.status.write(ctx, v, manager.Result{}, object)
+	case c.Object.DeletionTimestamp != nil:
+		ctl.stopPolling(k)
+		ctl.recordAbandoned(k)
+		requeueAfter, err := ctl.status.write(ctx, c, manager.Result{}, object)
 		return manager.Result{RequeueAfter: requeueAfter}, errors.Join(append(errs, err)...)
 	case staleOwner != "":
 		// These PDs belong to the deleted cluster; ignore their answers.
-		c.stopPolling(k)
-		c.recordAbandoned(k)
+		ctl.stopPolling(k)
+		ctl.recordAbandoned(k)
 		reportStaleOwner(&result, staleOwner)
-		v.SetPDState(nil)
-		requeueAfter, err := c.status.write(ctx, v, result, object)
+		c.SetPDState(nil)
+		requeueAfter, err := ctl.status.write(ctx, c, result, object)
 		result.Requeue(requeueAfter)
 		return result, err
 	case suspended:
-		c.stopProbing(k)
-		c.recordAbandoned(k)
-		if v.PD.IsSuspended() {
+		ctl.stopProbing(k)
+		ctl.recordAbandoned(k)
+		if c.PD.IsSuspended() {
 			// Suspended PDs must not be asked, and what they said last is no longer true.
-			c.stopPolling(k)
-			v.SetPDState(nil)
+			ctl.stopPolling(k)
+			c.SetPDState(nil)
 		}
-		errs = append(errs, syncManagers(ctx, v, &result, c.managers.suspension)...)
+		errs = append(errs, syncManagers(ctx, c, &result, ctl.managers.suspension)...)
 		result.SpecApplied = errors.Join(errs...) == nil
-		c.reportContestedObjects(k, v, &result)
-	case standsStill(v, c.managers.all, &result):
-		if v.Object.Spec.Paused {
-			c.recordAbandoned(k)
+		ctl.reportContestedObjects(k, c, &result)
+	case standsStill(c, ctl.managers.all, &result):
+		if c.Object.Spec.Paused {
+			ctl.recordAbandoned(k)
 		}
 	default:
-		errs = append(errs, syncManagers(ctx, v, &result, c.managers.all...)...)
+		errs = append(errs, syncManagers(ctx, c, &result, ctl.managers.all...)...)
 		result.SpecApplied = errors.Join(errs...) == nil
-		err := c.advanceOperation(ctx, v, &result)
-		c.recordOperation(k, v, &result, err)
+		err := ctl.advanceOperation(ctx, c, &result)
+		ctl.recordOperation(k, c, &result, err)
 		errs = append(errs, err)
-		c.reportContestedObjects(k, v, &result)
+		ctl.reportContestedObjects(k, c, &result)
 	}
-	if !suspended || !v.PD.IsSuspended() {
-		c.ensurePDPolled(k, v, result)
+	if !suspended || !c.PD.IsSuspended() {
+		ctl.ensurePDPolled(k, c, result)
 	}
 	if !suspended {
-		c.ensureProxiesProbed(k, v)
+		ctl.ensureProxiesProbed(k, c)
 	}
 	failed := errors.Join(errs...)
 	if apierrors.HasStatusCause(failed, corev1.NamespaceTerminatingCause) {
 		return manager.Result{}, nil // nothing can be created in a terminating namespace, and its objects are being deleted
 	}
-	if !suspended && v.IsBootstrapped() && v.PDState == nil && len(v.PDEndpoints()) > 0 {
+	if !suspended && c.IsBootstrapped() && c.PDState == nil && len(c.PDEndpoints()) > 0 {
 		// This operator has just started. Keep the last status until PD has been asked.
 		return manager.Result{RequeueAfter: result.RequeueAfter}, failed
 	}
-	reportFailure(&result, failed, c.queue.NumRequeues(k))
-	reportUnansweredRequests(&result, v)
-	c.eventReporter.report(object, result)
-	requeueAfter, err := c.status.write(ctx, v, result, object)
+	reportFailure(&result, failed, ctl.queue.NumRequeues(k))
+	reportUnansweredRequests(&result, c)
+	ctl.eventReporter.report(object, result)
+	requeueAfter, err := ctl.status.write(ctx, c, result, object)
 	result.Requeue(requeueAfter)
 	return result, errors.Join(failed, err)
 }
@@ -132,31 +132,31 @@ func reportStaleOwner(r *manager.Result, object string) {
 }
 
 // syncManagers lets each manager decide and act, and reports what they hold back. If one fails, the others still run.
-func syncManagers(ctx context.Context, v *observed.Cluster, result *manager.Result, managers ...manager.Manager) []error {
+func syncManagers(ctx context.Context, c *observed.Cluster, result *manager.Result, managers ...manager.Manager) []error {
 	var errs []error
 	for _, m := range managers {
-		r, err := m.Sync(ctx, v)
+		r, err := m.Sync(ctx, c)
 		result.Merge(r)
 		errs = append(errs, err)
 	}
-	result.ReportHeldUpdates(v)
+	result.ReportHeldUpdates(c)
 	return errs
 }
 
 // standsStill reports whether the operator leaves a cluster alone for now, and adds the reason and all other problems to
 // the result.
-func standsStill(v *observed.Cluster, managers []manager.Manager, r *manager.Result) bool {
+func standsStill(c *observed.Cluster, managers []manager.Manager, r *manager.Result) bool {
 	switch {
-	case v.Object.Spec.Paused:
+	case c.Object.Spec.Paused:
 		for _, m := range managers {
-			r.Merge(m.Problems(v))
+			r.Merge(m.Problems(c))
 		}
-	case v.CheckClusterID() != nil:
-		r.AddProblem(v1alpha1.ReasonPDClusterChanged, "%s", v.CheckClusterID())
-	case v.PD.StatefulSet == nil && !v.IsBootstrapped() && (v.PD.MissingClass != "" || v.Store.MissingClass != ""):
+	case c.CheckClusterID() != nil:
+		r.AddProblem(v1alpha1.ReasonPDClusterChanged, "%s", c.CheckClusterID())
+	case c.PD.StatefulSet == nil && !c.IsBootstrapped() && (c.PD.MissingClass != "" || c.Store.MissingClass != ""):
 		// Do not start a cluster that cannot get all its volumes.
-		manager.ReportMissingStorageClass(r, v, &v.PD)
-		manager.ReportMissingStorageClass(r, v, &v.Store)
+		manager.ReportMissingStorageClass(r, c, &c.PD)
+		manager.ReportMissingStorageClass(r, c, &c.Store)
 	default:
 		return false
 	}
@@ -165,118 +165,118 @@ func standsStill(v *observed.Cluster, managers []manager.Manager, r *manager.Res
 
 // advanceOperation lets the current operation take its next step. A repair takes precedence, since it has
 // just changed what was observed.
-func (c *Controller) advanceOperation(ctx context.Context, v *observed.Cluster, r *manager.Result) error {
+func (ctl *Controller) advanceOperation(ctx context.Context, c *observed.Cluster, r *manager.Result) error {
 	if r.Repairs {
 		return nil
 	}
-	return manager.Advance(ctx, c.operationDeps, v, c.managers.operations, r)
+	return manager.Advance(ctx, ctl.operationDeps, c, ctl.managers.operations, r)
 }
 
 // reportContestedObjects reports who keeps changing the cluster's objects after the operator has corrected
 // them.
-func (c *Controller) reportContestedObjects(k types.NamespacedName, v *observed.Cluster, r *manager.Result) {
-	for _, x := range c.Consistency.ContestedObjects(k) {
+func (ctl *Controller) reportContestedObjects(k types.NamespacedName, c *observed.Cluster, r *manager.Result) {
+	for _, x := range ctl.Consistency.ContestedObjects(k) {
 		remedy := "change the CellCluster instead"
-		if x.Kind == "Deployment" && !v.Object.Spec.Proxy.IsScaledExternally() {
+		if x.Kind == "Deployment" && !c.Object.Spec.Proxy.IsScaledExternally() {
 			remedy += "; to scale the proxies, omit spec.proxy.replicas"
 		}
 		r.AddProblem(v1alpha1.ReasonContested, "%s keeps changing %s %s, and the operator keeps reverting that; %s", cmp.Or(x.ChangedBy, "somebody"), x.Kind, x.Name, remedy)
-		r.Requeue(x.Until.Sub(v.Now) + time.Second)
+		r.Requeue(x.Until.Sub(c.Now) + time.Second)
 	}
 }
 
 // observe reads everything about a cluster once.
-func (c *Controller) observe(ctx context.Context, object *v1alpha1.CellCluster) *observed.Cluster {
+func (ctl *Controller) observe(ctx context.Context, object *v1alpha1.CellCluster) *observed.Cluster {
 	k := object.Namespace + "/" + object.Name
-	v := c.Observe(object, c.poller.Get(k), c.Clock.Now())
-	v.UncreatedPods = c.uncreatedPods.find(ctx, v)
-	if c.prober != nil {
-		v.Serving = c.prober.Get(k)
+	c := ctl.Observe(object, ctl.poller.Get(k), ctl.Clock.Now())
+	c.UncreatedPods = ctl.uncreatedPods.find(ctx, c)
+	if ctl.prober != nil {
+		c.Serving = ctl.prober.Get(k)
 	}
-	return v
+	return c
 }
 
 // ensurePDPolled has PD polled once one of its pods has an address.
-func (c *Controller) ensurePDPolled(k types.NamespacedName, v *observed.Cluster, r manager.Result) {
-	urls := v.PDEndpoints()
+func (ctl *Controller) ensurePDPolled(k types.NamespacedName, c *observed.Cluster, r manager.Result) {
+	urls := c.PDEndpoints()
 	if len(urls) == 0 {
-		c.poller.Forget(k.String())
+		ctl.poller.Forget(k.String())
 		return
 	}
-	c.poller.Ensure(k.String(), pdstate.Target{
+	ctl.poller.Ensure(k.String(), pdstate.Target{
 		Endpoints:      urls,
-		Identity:       pdIdentity(v),
-		Busy:           r.AwaitsPD && !needsPodsFirst(v) || hasNewlyElectedPDLeader(v),
-		ReadyMembers:   int(v.PD.ReadyReplicas() + v.Store.ReadyReplicas()),
-		HeartbeatLimit: v.HeartbeatLimit(),
-		WantCells:      hasNonReportingStore(v),
-		WantKeys:       c.prober != nil,
+		Identity:       pdIdentity(c),
+		Busy:           r.AwaitsPD && !needsPodsFirst(c) || hasNewlyElectedPDLeader(c),
+		ReadyMembers:   int(c.PD.ReadyReplicas() + c.Store.ReadyReplicas()),
+		HeartbeatLimit: c.HeartbeatLimit(),
+		WantCells:      hasNonReportingStore(c),
+		WantKeys:       ctl.prober != nil,
 	})
 }
 
 // ensureProxiesProbed has keys read through all ready proxies.
-func (c *Controller) ensureProxiesProbed(k types.NamespacedName, v *observed.Cluster) {
-	if c.prober == nil {
+func (ctl *Controller) ensureProxiesProbed(k types.NamespacedName, c *observed.Cluster) {
+	if ctl.prober == nil {
 		return
 	}
 	var t prober.Target
-	for _, p := range v.Proxy.Pods {
+	for _, p := range c.Proxy.Pods {
 		if observed.IsPodReady(p) && p.Status.PodIP != "" {
 			t.Proxies = append(t.Proxies, observed.ProxyProbeAddress(p))
 		}
 	}
-	if v.PDState != nil {
-		t.Keys = v.PDState.CellKeys()
+	if c.PDState != nil {
+		t.Keys = c.PDState.CellKeys()
 	}
-	c.prober.Ensure(k.String(), t)
+	ctl.prober.Ensure(k.String(), t)
 }
 
 // stopPolling stops all requests to a cluster's PDs and proxies.
-func (c *Controller) stopPolling(k types.NamespacedName) {
-	c.poller.Forget(k.String())
-	c.stopProbing(k)
+func (ctl *Controller) stopPolling(k types.NamespacedName) {
+	ctl.poller.Forget(k.String())
+	ctl.stopProbing(k)
 }
 
 // stopProbing stops the requests to a cluster's proxies.
-func (c *Controller) stopProbing(k types.NamespacedName) {
-	if c.prober != nil {
-		c.prober.Forget(k.String())
+func (ctl *Controller) stopProbing(k types.NamespacedName) {
+	if ctl.prober != nil {
+		ctl.prober.Forget(k.String())
 	}
 }
 
 // hasNewlyElectedPDLeader reports whether PD answers, but its leader is too new to know the stores.
-func hasNewlyElectedPDLeader(v *observed.Cluster) bool {
-	return v.IsPDAvailable() && !v.AreStoresKnown()
+func hasNewlyElectedPDLeader(c *observed.Cluster) bool {
+	return c.IsPDAvailable() && !c.AreStoresKnown()
 }
 
 // hasNonReportingStore reports whether a store does not report to PD, in which case the state of the cells is
 // needed.
-func hasNonReportingStore(v *observed.Cluster) bool {
-	return v.AreStoresKnown() && slices.ContainsFunc(v.Stores(), func(m *observed.Member) bool { return m.NotReportingFor > 0 })
+func hasNonReportingStore(c *observed.Cluster) bool {
+	return c.AreStoresKnown() && slices.ContainsFunc(c.Stores(), func(m *observed.Member) bool { return m.NotReportingFor > 0 })
 }
 
 // needsPodsFirst reports whether a new cluster waits for pods before PD can have any news. Polling PD would
 // find nothing, and PD is polled at once when the number of ready pods changes.
-func needsPodsFirst(v *observed.Cluster) bool {
-	if v.Proxy.Deployment != nil || v.Object.Spec.Suspend {
+func needsPodsFirst(c *observed.Cluster) bool {
+	if c.Proxy.Deployment != nil || c.Object.Spec.Suspend {
 		return false
 	}
 	switch {
-	case !v.IsPDAvailable():
-		return 2*v.PD.ReadyReplicas() <= v.PD.Replicas()
-	case !v.PDState.System.AlreadyBootstrapped:
-		return v.Store.ReadyReplicas() == 0
+	case !c.IsPDAvailable():
+		return 2*c.PD.ReadyReplicas() <= c.PD.Replicas()
+	case !c.PDState.System.AlreadyBootstrapped:
+		return c.Store.ReadyReplicas() == 0
 	}
-	return v.Store.ReadyReplicas() < v.Store.Replicas() && int32(len(v.UpStores())) >= v.Store.ReadyReplicas()
+	return c.Store.ReadyReplicas() < c.Store.Replicas() && int32(len(c.UpStores())) >= c.Store.ReadyReplicas()
 }
 
 // forgetCluster drops everything that is remembered about a deleted cluster.
-func (c *Controller) forgetCluster(k types.NamespacedName) {
-	c.uids.Delete(k)
-	c.stopPolling(k)
-	c.Consistency.Clear(k)
-	c.status.forget(k)
-	c.eventReporter.forget(k)
-	c.uncreatedPods.forget(k)
-	c.recordAbandoned(k)
+func (ctl *Controller) forgetCluster(k types.NamespacedName) {
+	ctl.uids.Delete(k)
+	ctl.stopPolling(k)
+	ctl.Consistency.Clear(k)
+	ctl.status.forget(k)
+	ctl.eventReporter.forget(k)
+	ctl.uncreatedPods.forget(k)
+	ctl.recordAbandoned(k)
 }

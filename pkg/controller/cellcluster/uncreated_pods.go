@@ -47,12 +47,12 @@ func newUncreatedPodFinder(events corev1client.EventsGetter) *uncreatedPodFinder
 }
 
 // find returns the uncreated pods of a cluster by component.
-func (s *uncreatedPodFinder) find(ctx context.Context, v *observed.Cluster) map[naming.Component]observed.UncreatedPod {
-	found := findMissingPods(v)
-	s.setSince(types.NamespacedName{Namespace: v.Object.Namespace, Name: v.Object.Name}, found, v.Now)
+func (s *uncreatedPodFinder) find(ctx context.Context, c *observed.Cluster) map[naming.Component]observed.UncreatedPod {
+	found := findMissingPods(c)
+	s.setSince(types.NamespacedName{Namespace: c.Object.Namespace, Name: c.Object.Name}, found, c.Now)
 	for component, x := range found {
-		if x.Pod != "" && x.IsOverdue(v.Now) {
-			x.Message = s.refusedPods(ctx, v.Object.Namespace, v.Now)[x.Pod]
+		if x.Pod != "" && x.IsOverdue(c.Now) {
+			x.Message = s.refusedPods(ctx, c.Object.Namespace, c.Now)[x.Pod]
 			found[component] = x
 		}
 	}
@@ -60,15 +60,15 @@ func (s *uncreatedPodFinder) find(ctx context.Context, v *observed.Cluster) map[
 }
 
 // findMissingPods returns one missing pod of each component that lacks any. For proxies, it also returns why.
-func findMissingPods(v *observed.Cluster) map[naming.Component]observed.UncreatedPod {
+func findMissingPods(c *observed.Cluster) map[naming.Component]observed.UncreatedPod {
 	found := map[naming.Component]observed.UncreatedPod{}
-	for _, set := range []*observed.MemberSet{&v.PD, &v.Store} {
+	for _, set := range []*observed.MemberSet{&c.PD, &c.Store} {
 		if missing := set.Missing(); len(missing) > 0 && !set.IsSuspended() {
 			found[set.Component] = observed.UncreatedPod{Pod: missing[0].Name}
 		}
 	}
-	if d := v.Proxy.Deployment; d != nil && !v.Proxy.IsSuspended() {
-		if why := deploymentRefusal(d); why != "" || int32(len(v.Proxy.Pods)) < v.ProxyReplicas() {
+	if d := c.Proxy.Deployment; d != nil && !c.Proxy.IsSuspended() {
+		if why := deploymentRefusal(d); why != "" || int32(len(c.Proxy.Pods)) < c.ProxyReplicas() {
 			found[naming.Proxy] = observed.UncreatedPod{Message: why}
 		}
 	}

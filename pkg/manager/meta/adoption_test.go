@@ -119,14 +119,14 @@ func TestAdoptOrphans(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			c := Cluster("demo", Bootstrapped, unreadyFor(test.since))
-			c.Status.ClusterID = "" // this test is not about IDs
-			f := Settled(c)
+			cc := Cluster("demo", Bootstrapped, unreadyFor(test.since))
+			cc.Status.ClusterID = "" // this test is not about IDs
+			f := Settled(cc)
 			h := newHiddenObjects(f)
 			test.stand(h)
 			m := meta.NewManager(f.Controls, h, labelDelay)
-			v := f.Observe(c, PDState(c, Stores(3)))
-			r, err := m.Sync(t.Context(), v)
+			c := f.Observe(cc, PDState(cc, Stores(3)))
+			r, err := m.Sync(t.Context(), c)
 			if h.err == nil {
 				require.NoError(t, err)
 			} else {
@@ -138,7 +138,7 @@ func TestAdoptOrphans(t *testing.T) {
 				assert.Len(t, f.Events.All(), 1)
 			}
 			reads := h.reads
-			_, err = m.Sync(t.Context(), v)
+			_, err = m.Sync(t.Context(), c)
 			require.NoError(t, err)
 			assert.Equal(t, reads, h.reads, "looks are far apart")
 		})

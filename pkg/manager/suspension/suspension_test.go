@@ -183,11 +183,11 @@ func TestLostVolumes(t *testing.T) {
 		}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := Cluster("demo", Bootstrapped, suspended)
-			c.Status.PD.Members = map[string]v1alpha1.PDMember{"demo-pd-0": {}}
-			c.Status.Store.Stores = map[string]v1alpha1.Store{"2": {PodName: "demo-store-1"}}
-			f := Settled(c)
-			stopAll(t, f, c)
+			cc := Cluster("demo", Bootstrapped, suspended)
+			cc.Status.PD.Members = map[string]v1alpha1.PDMember{"demo-pd-0": {}}
+			cc.Status.Store.Stores = map[string]v1alpha1.Store{"2": {PodName: "demo-store-1"}}
+			f := Settled(cc)
+			stopAll(t, f, cc)
 			endPods(f, naming.PD, naming.Store)
 			f.Claims.Remove(f.Claims.Get(Namespace, "data-demo-store-2")) // no store ever started there
 			claim := f.Claims.Get(Namespace, "data-demo-store-1").DeepCopy()
@@ -201,41 +201,41 @@ func TestLostVolumes(t *testing.T) {
 				want = []manager.Cause{{Reason: v1alpha1.ReasonWaitingForVolume, Message: "volume claim data-demo-store-1 is gone or has lost its volume, " +
 					"and with it the data of demo-store-1; restore both before you wake the cluster"}}
 			}
-			m, v := suspension.NewManager(f.Controls), f.Observe(c, nil)
-			r, err := m.Sync(t.Context(), v)
+			m, c := suspension.NewManager(f.Controls), f.Observe(cc, nil)
+			r, err := m.Sync(t.Context(), c)
 			require.NoError(t, err)
 			assert.Equal(t, want, r.Problems)
-			assert.Equal(t, want, m.Problems(v).Problems, "while the cluster is paused")
+			assert.Equal(t, want, m.Problems(c).Problems, "while the cluster is paused")
 		})
 	}
 }
 
 // A cluster wakes up with the members that it had, whatever its spec says by then.
 func TestMembersAreRemembered(t *testing.T) {
-	c := Cluster("demo", Bootstrapped, func(c *v1alpha1.CellCluster) {
-		c.Spec.PD.Replicas, c.Spec.Store.Replicas = 5, 5
+	cc := Cluster("demo", Bootstrapped, func(cc *v1alpha1.CellCluster) {
+		cc.Spec.PD.Replicas, cc.Spec.Store.Replicas = 5, 5
 	})
-	f := Settled(c)
-	c.Spec.Proxy.Replicas = nil
+	f := Settled(cc)
+	cc.Spec.Proxy.Replicas = nil
 	deployment := f.Deployments.Get(Namespace, "demo-proxy").DeepCopy()
 	deployment.Spec.Replicas = new(int32(7)) // by somebody else
 	f.Add(deployment)
-	suspended(c)
-	stopAll(t, f, c)
+	suspended(cc)
+	stopAll(t, f, cc)
 	endPods(f, naming.PD, naming.Store)
 	f.Reset()
-	sync(t, f, c)
+	sync(t, f, cc)
 	assert.Empty(t, f.Writes())
 	for _, name := range []string{"demo-pd", "demo-store"} {
 		assert.Zero(t, *f.StatefulSets.Get(Namespace, name).Spec.Replicas, name)
 	}
 	assert.Zero(t, *f.Deployments.Get(Namespace, "demo-proxy").Spec.Replicas)
 
-	c.Spec.Suspend, c.Spec.PD.Replicas, c.Spec.Store.Replicas, c.Spec.PD.Image = false, 3, 3, "pd:2"
-	v := f.Observe(c, nil)
-	v.LauncherImage = "launcher:2"
+	cc.Spec.Suspend, cc.Spec.PD.Replicas, cc.Spec.Store.Replicas, cc.Spec.PD.Image = false, 3, 3, "pd:2"
+	c := f.Observe(cc, nil)
+	c.LauncherImage = "launcher:2"
 	for _, m := range []manager.Manager{pd.NewMemberManager(f.Controls), store.NewMemberManager(f.Controls), proxy.NewMemberManager(f.Controls)} {
-		_, err := m.Sync(t.Context(), v)
+		_, err := m.Sync(t.Context(), c)
 		require.NoError(t, err)
 	}
 	for _, name := range []string{"demo-pd", "demo-store"} {
@@ -246,7 +246,7 @@ func TestMembersAreRemembered(t *testing.T) {
 	}
 	assert.Equal(t, "pd:2", f.StatefulSets.Get(Namespace, "demo-pd").Spec.Template.Spec.Containers[0].Image)
 	assert.Zero(t, *f.Deployments.Get(Namespace, "demo-proxy").Spec.Replicas, "proxies wait for PD and the stores")
-	replicas, handOver := proxy.Scaler{}.Replicas(f.Observe(c, nil))
+	replicas, handOver := proxy.Scaler{}.Replicas(f.Observe(cc, nil))
 	assert.Nil(t, replicas)
 	assert.EqualValues(t, 7, *handOver)
 }
@@ -254,11 +254,11 @@ func TestMembersAreRemembered(t *testing.T) {
 // A pod whose claim has been deleted would take its volume along, so it must be replaced first. That the cache does not
 // show the deletion yet does no harm.
 func TestDeletedClaim(t *testing.T) {
-	c := Cluster("demo", Bootstrapped, suspended)
-	f := Settled(c)
-	sync(t, f, c)
+	cc := Cluster("demo", Bootstrapped, suspended)
+	f := Settled(cc)
+	sync(t, f, cc)
 	endPods(f, naming.Proxy)
-	before := f.Observe(c, PDState(c, Stores(3)))
+	before := f.Observe(cc, PDState(cc, Stores(3)))
 	deleted := f.Claims.Get(Namespace, "data-demo-store-1").DeepCopy()
 	deleted.DeletionTimestamp = &metav1.Time{Time: Now()}
 	f.Add(deleted)
@@ -267,9 +267,9 @@ func TestDeletedClaim(t *testing.T) {
 	require.ErrorContains(t, err, "volume claim data-demo-store-1 has been deleted, so its data would be lost")
 	assert.Empty(t, f.Writes(), "not even the PDs stop")
 
-	v := f.Observe(c, nil)
-	assert.False(t, suspension.IsDue(v))
-	r, err := suspension.NewManager(f.Controls).Sync(t.Context(), v)
+	c := f.Observe(cc, nil)
+	assert.False(t, suspension.IsDue(c))
+	r, err := suspension.NewManager(f.Controls).Sync(t.Context(), c)
 	require.NoError(t, err)
 	assert.Equal(t, []manager.Cause{{Reason: v1alpha1.ReasonSuspended, Message: "waiting to suspend the cluster: volume claim data-demo-store-1 has been deleted, " +
 		"so its data would be lost with pod demo-store-1; the member must be replaced first"}}, r.Waits)

@@ -32,8 +32,8 @@ func listRemovedStore(state pdapi.StoreState) StateModifier {
 
 func TestShouldReclaim(t *testing.T) {
 	member := func(id uint64, ordinal int32) StateModifier {
-		return func(c *v1alpha1.CellCluster, s *pdstate.Snapshot) {
-			m := PDMember(c, ordinal)
+		return func(cc *v1alpha1.CellCluster, s *pdstate.Snapshot) {
+			m := PDMember(cc, ordinal)
 			m.ID = id
 			s.Members = append(s.Members, m)
 		}
@@ -69,9 +69,9 @@ func TestShouldReclaim(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			c := Cluster("demo", Bootstrapped)
-			f := Settled(c)
-			claim := Claim(c, test.component, test.ordinal)
+			cc := Cluster("demo", Bootstrapped)
+			f := Settled(cc)
+			claim := Claim(cc, test.component, test.ordinal)
 			if test.claim != nil {
 				test.claim(claim)
 			}
@@ -80,25 +80,25 @@ func TestShouldReclaim(t *testing.T) {
 				f.Pods.Remove(f.Pods.Get(Namespace, "demo-store-2"))
 			}
 			if test.used {
-				f.Add(Pod(c, test.component, test.ordinal, Terminating))
+				f.Add(Pod(cc, test.component, test.ordinal, Terminating))
 			}
 			modify := []StateModifier{Stores(3)}
 			if test.state != nil {
 				modify = append(modify, test.state)
 			}
-			state := PDState(c, modify...)
-			c.Spec.EnablePVReclaim, c.Spec.Store.Replicas, c.Spec.PD.Replicas = test.reclaim, test.wanted, test.wanted
-			v := f.Observe(c, state)
-			set := &v.Store
+			state := PDState(cc, modify...)
+			cc.Spec.EnablePVReclaim, cc.Spec.Store.Replicas, cc.Spec.PD.Replicas = test.reclaim, test.wanted, test.wanted
+			c := f.Observe(cc, state)
+			set := &c.Store
 			if test.component == naming.PD {
-				set = &v.PD
+				set = &c.PD
 			}
-			assert.Equal(t, test.want, volume.ShouldReclaim(v, set, set.Member(test.ordinal)))
-			v.SetPDState(nil)
-			assert.False(t, volume.ShouldReclaim(v, set, set.Member(test.ordinal)), "before PD has answered")
+			assert.Equal(t, test.want, volume.ShouldReclaim(c, set, set.Member(test.ordinal)))
+			c.SetPDState(nil)
+			assert.False(t, volume.ShouldReclaim(c, set, set.Member(test.ordinal)), "before PD has answered")
 
 			f.Reset()
-			_, err := volume.NewManager(f.Controls).Sync(t.Context(), f.Observe(c, state))
+			_, err := volume.NewManager(f.Controls).Sync(t.Context(), f.Observe(cc, state))
 			require.NoError(t, err)
 			assert.Equal(t, test.want, f.Claims.Count(controltest.Delete) == 1)
 		})

@@ -75,16 +75,16 @@ func (f *fixture) read(t *testing.T) *capture.Capture {
 }
 
 // nextOperation returns the name of the first operation that has something to do in a capture.
-func nextOperation(t *testing.T, c *capture.Capture) string {
+func nextOperation(t *testing.T, captured *capture.Capture) string {
 	t.Helper()
-	v, err := c.Observe()
+	c, err := captured.Observe()
 	require.NoError(t, err)
 	for _, o := range cellcluster.Operations(pd.NewMemberManager(nil), store.NewMemberManager(nil)) {
-		if o.Decide(v) != nil {
+		if o.Decide(c) != nil {
 			return o.Name
 		}
 	}
-	if err := v.CheckHealth(); err != nil {
+	if err := c.CheckHealth(); err != nil {
 		return err.Error()
 	}
 	return ""
@@ -96,16 +96,16 @@ func TestObserve(t *testing.T) {
 	assert.Empty(t, nextOperation(t, f.read(t)), "the cluster is settled and healthy")
 
 	f.fakes.Add(Pod(f.cluster, naming.Store, 1, Ready, Outdated, AtLocation("default", "node-1")))
-	c := f.read(t)
-	assert.Equal(t, "UpgradeStore", nextOperation(t, c))
-	assert.Empty(t, c.Unread)
+	captured := f.read(t)
+	assert.Equal(t, "UpgradeStore", nextOperation(t, captured))
+	assert.Empty(t, captured.Unread)
 
-	v, err := c.Observe()
+	c, err := captured.Observe()
 	require.NoError(t, err)
-	want := f.fakes.Observe(f.cluster, c.PD)
-	assert.Equal(t, want.Store, v.Store)
-	assert.Equal(t, want.Nodes, v.Nodes)
-	assert.Equal(t, want.Services, v.Services)
+	want := f.fakes.Observe(f.cluster, captured.PD)
+	assert.Equal(t, want.Store, c.Store)
+	assert.Equal(t, want.Nodes, c.Nodes)
+	assert.Equal(t, want.Services, c.Services)
 }
 
 // A capture is the same after it was written and read back.
@@ -135,15 +135,15 @@ func TestUnread(t *testing.T) {
 	f := newFixture(t)
 	f.forbidden = []string{"nodes", "deployments"}
 	f.pd.SetAllModes(pdsim.Panicking)
-	c := f.read(t)
-	assert.Contains(t, c.WhyUnread("nodes"), "you may not list nodes; ask for a ClusterRole")
-	assert.Contains(t, c.WhyUnread("deployments"), "you may not list deployments in namespace ns; ask for a Role")
-	assert.Contains(t, c.WhyUnread("PD"), "PD has no leader")
-	assert.Empty(t, c.WhyUnread("pods"))
-	v, err := c.Observe()
+	captured := f.read(t)
+	assert.Contains(t, captured.WhyUnread("nodes"), "you may not list nodes; ask for a ClusterRole")
+	assert.Contains(t, captured.WhyUnread("deployments"), "you may not list deployments in namespace ns; ask for a Role")
+	assert.Contains(t, captured.WhyUnread("PD"), "PD has no leader")
+	assert.Empty(t, captured.WhyUnread("pods"))
+	c, err := captured.Observe()
 	require.NoError(t, err)
-	assert.Len(t, v.Store.Pods(), 3)
-	assert.Empty(t, v.Nodes, "the operator takes nodes, volumes and storage classes together")
+	assert.Len(t, c.Store.Pods(), 3)
+	assert.Empty(t, c.Nodes, "the operator takes nodes, volumes and storage classes together")
 }
 
 // Events about pods of the past are kept, and those about a cluster whose name begins alike are not.
@@ -182,9 +182,9 @@ func TestLeaderIsNotNew(t *testing.T) {
 	f.pd.StopStore(f.pd.StoreInfos()[2].ID)
 	require.NoError(t, f.pd.Elect("demo-pd-1"))
 	f.pd.Tick()
-	v, err := f.read(t).Observe()
+	c, err := f.read(t).Observe()
 	require.NoError(t, err)
-	assert.ErrorContains(t, v.CheckStoresKnown(), "has just become the leader")
+	assert.ErrorContains(t, c.CheckStoresKnown(), "has just become the leader")
 
 	written := metav1.NewTime(Now().Add(-10 * time.Minute))
 	f.cluster.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: naming.FieldManager, Subresource: "status", Time: &written}}
@@ -195,18 +195,18 @@ func TestLeaderIsNotNew(t *testing.T) {
 		}
 		f.cluster.Status.Store.Stores[fmt.Sprint(s.ID)] = v1alpha1.Store{State: v1alpha1.StoreUp}
 	}
-	v, err = f.read(t).Observe()
+	c, err = f.read(t).Observe()
 	require.NoError(t, err)
-	assert.NoError(t, v.CheckStoresKnown())
-	assert.Equal(t, 10*time.Minute, v.Store.Member(2).NotReportingFor)
+	assert.NoError(t, c.CheckStoresKnown())
+	assert.Equal(t, 10*time.Minute, c.Store.Member(2).NotReportingFor)
 
 	// While the operator replaces the store, it keeps writing the status.
 	written = metav1.NewTime(Now().Add(-time.Minute))
 	f.cluster.ManagedFields[0].Time = &written
 	f.cluster.Status.Store.FailureStores = map[string]v1alpha1.FailureMember{fmt.Sprint(f.pd.StoreInfos()[2].ID): {PodName: "demo-store-2", Since: &written}}
-	v, err = f.read(t).Observe()
+	c, err = f.read(t).Observe()
 	require.NoError(t, err)
-	assert.Len(t, store.FailoverCandidates(v), 1)
+	assert.Len(t, store.FailoverCandidates(c), 1)
 }
 
 // The operator's flags decide what it sees.
@@ -222,15 +222,15 @@ func TestFindOperator(t *testing.T) {
 	assert.Nil(t, f.read(t).Operator)
 
 	f.more = []runtime.Object{deployment}
-	c := f.read(t)
+	captured := f.read(t)
 	assert.Equal(t, &capture.Operator{
 		Namespace: "cell-admin", Deployment: "cell-controller-manager", Version: "v0.1.0", Ready: true,
 		LauncherImage: "cell-operator:2", DrainTaints: []string{"a", "b"}, Namespaces: []string{"ns", "other"},
-	}, c.Operator)
-	v, err := c.Observe()
+	}, captured.Operator)
+	c, err := captured.Observe()
 	require.NoError(t, err)
-	assert.Equal(t, "cell-operator:2", v.LauncherImage)
-	assert.Empty(t, v.Nodes)
+	assert.Equal(t, "cell-operator:2", c.LauncherImage)
+	assert.Empty(t, c.Nodes)
 
 	deployment.Spec.Template.Spec.Containers[0].Args[3] = "--namespaces=other"
 	assert.Nil(t, f.read(t).Operator, "the operator watches other namespaces")

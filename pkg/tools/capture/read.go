@@ -245,21 +245,21 @@ func (c *Capture) AskPD(ctx context.Context, connect func(pods []corev1.Pod) pda
 }
 
 // explainPDError says why PD could not be asked.
-func explainPDError(v *observed.Cluster) string {
-	cause := v.PDState.Err
+func explainPDError(c *observed.Cluster) string {
+	cause := c.PDState.Err
 	if all := (*pdapi.AttemptsError)(nil); errors.As(cause, &all) {
 		cause = errors.Join(all.Attempts...)
 	}
 	if refused := (*apierrors.StatusError)(nil); errors.As(cause, &refused) {
-		return ExplainError(refused, "create", "pods/portforward", v.Object.Namespace).Error()
+		return ExplainError(refused, "create", "pods/portforward", c.Object.Namespace).Error()
 	}
-	return cmp.Or(v.CheckPD(), v.PDState.Err).Error()
+	return cmp.Or(c.CheckPD(), c.PDState.Err).Error()
 }
 
 // leaderFirst lets clients begin with the PD that led when the status was written. That saves a connection to each other
 // PD.
-func leaderFirst(factory pdapi.Factory, v *observed.Cluster) pdapi.Factory {
-	leader := v.PD.Named(v.Object.Status.PD.Leader).Pod
+func leaderFirst(factory pdapi.Factory, c *observed.Cluster) pdapi.Factory {
+	leader := c.PD.Named(c.Object.Status.PD.Leader).Pod
 	return func(endpoints []string) pdapi.Client {
 		if leader != nil {
 			if i := slices.Index(endpoints, observed.PDEndpoint(leader)); i > 0 {

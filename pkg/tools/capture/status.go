@@ -33,18 +33,18 @@ func statusWrittenAt(c *v1alpha1.CellCluster) time.Time {
 // LastAnswer returns what the operator's status says of PD, in the form of an earlier answer, or nil if the status was
 // never written. The operator watches PD continuously. A single query cannot tell a store that is lost from
 // a store that has yet to report to a new leader, unless the status shows that the leader is not new.
-func LastAnswer(v *observed.Cluster, written time.Time) *pdstate.Snapshot {
+func LastAnswer(c *observed.Cluster, written time.Time) *pdstate.Snapshot {
 	if written.IsZero() {
 		return nil
 	}
-	status := &v.Object.Status
+	status := &c.Object.Status
 	since := written
 	if status.PD.LeaderSince != nil {
 		since = status.PD.LeaderSince.Time
 	}
 	s := &pdstate.Snapshot{At: written, LeaderSince: since, Registered: map[uint64]time.Time{}}
 	s.System.AlreadyBootstrapped = status.Bootstrapped
-	if m := v.PD.Named(status.PD.Leader); m.Pod != nil && m.Pod.Status.PodIP != "" {
+	if m := c.PD.Named(status.PD.Leader); m.Pod != nil && m.Pod.Status.PodIP != "" {
 		s.LeaderEndpoint = observed.PDEndpoint(m.Pod)
 	}
 	for name, m := range status.PD.Members {
@@ -71,7 +71,7 @@ func LastAnswer(v *observed.Cluster, written time.Time) *pdstate.Snapshot {
 		}
 		silentSince := written
 		if lost := status.Store.FailureStores[key]; lost.Since != nil { // the operator gave it up after this period
-			silentSince = lost.Since.Add(-v.Object.Spec.Store.Failover.Period.Duration)
+			silentSince = lost.Since.Add(-c.Object.Spec.Store.Failover.Period.Duration)
 		}
 		s.Stores, s.Registered[id] = append(s.Stores, store), silentSince
 		if silentSince.Before(s.LeaderSince) {

@@ -16,12 +16,12 @@ import (
 )
 
 // Approve returns the change that lets updates begin which spec.updatePolicy holds back.
-func Approve(ctx context.Context, c *capture.Capture, version string) (*Change, error) {
-	v, err := c.Observe()
+func Approve(ctx context.Context, captured *capture.Capture, version string) (*Change, error) {
+	c, err := captured.Observe()
 	if err != nil {
 		return nil, err
 	}
-	e, err := cellcluster.Explain(ctx, v)
+	e, err := cellcluster.Explain(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -29,19 +29,19 @@ func Approve(ctx context.Context, c *capture.Capture, version string) (*Change, 
 	if pending := e.Status.PendingUpdates; pending != nil {
 		updates = pending.Changes
 	}
-	if c.Cluster.Status.ObservedGeneration < c.Cluster.Generation {
+	if captured.Cluster.Status.ObservedGeneration < captured.Cluster.Generation {
 		updates = append(updates, "carry out the latest edit of the spec")
 	}
-	gate := manager.DecideUpdates(v.Object, v.Now)
+	gate := manager.DecideUpdates(c.Object, c.Now)
 	switch {
 	case gate.Held == "" || len(updates) == 0:
-		return nil, fmt.Errorf("nothing to do: no update of cluster %s waits for a window or an approval", c.Cluster.Name)
+		return nil, fmt.Errorf("nothing to do: no update of cluster %s waits for a window or an approval", captured.Cluster.Name)
 	case gate.Invalid:
 		return nil, errors.New("correct the spec first: " + gate.Held)
 	}
-	next := *c
-	next.Cluster = c.Cluster.DeepCopy()
-	change, err := edit(next.Cluster, func(o *v1alpha1.CellCluster) { manager.ApproveUpdates(o, v.Now) })
+	next := *captured
+	next.Cluster = captured.Cluster.DeepCopy()
+	change, err := edit(next.Cluster, func(o *v1alpha1.CellCluster) { manager.ApproveUpdates(o, c.Now) })
 	if err != nil {
 		return nil, err
 	}

@@ -169,12 +169,12 @@ func TestMoveLeaders(t *testing.T) {
 		f := newFixture()
 		pd := ct.NewPD(f.cluster)
 		ids := ct.AddStores(t, pd, f.cluster, 3)
-		c := f.read(t)
-		v, err := c.Observe()
+		captured := f.read(t)
+		c, err := captured.Observe()
 		require.NoError(t, err)
-		c.PD = v.Refresh(t.Context(), ct.PDFactory(pd)(pd.Endpoints())).PDState
+		captured.PD = c.Refresh(t.Context(), ct.PDFactory(pd)(pd.Endpoints())).PDState
 
-		move, err := MoveLeaders(c, ct.PDFactory(pd), "demo-store-0", 0)
+		move, err := MoveLeaders(captured, ct.PDFactory(pd), "demo-store-0", 0)
 		require.NoError(t, err)
 		assert.Contains(t, move.Effect, "cells from demo-store-0 to other stores")
 		ctx, cancel := context.WithCancel(t.Context())

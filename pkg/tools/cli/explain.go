@@ -54,18 +54,18 @@ type Operation struct {
 }
 
 // ExplanationOf explains a captured cluster. version is the version of this program.
-func ExplanationOf(ctx context.Context, c *capture.Capture, version string) (*Explanation, error) {
-	v, err := c.Observe()
+func ExplanationOf(ctx context.Context, captured *capture.Capture, version string) (*Explanation, error) {
+	c, err := captured.Observe()
 	if err != nil {
 		return nil, err
 	}
-	e, err := cellcluster.Explain(ctx, v)
+	e, err := cellcluster.Explain(ctx, c)
 	if err != nil {
 		return nil, err
 	}
 	out := &Explanation{
-		Namespace: c.Cluster.Namespace, Name: c.Cluster.Name,
-		Problems: problems(&c.Cluster.Status, e), Facts: facts(v), Recent: recentEvents(c), Notes: Notes(c, version),
+		Namespace: captured.Cluster.Namespace, Name: captured.Cluster.Name,
+		Problems: problems(&captured.Cluster.Status, e), Facts: facts(c), Recent: recentEvents(captured), Notes: Notes(captured, version),
 	}
 	for _, o := range e.Operations {
 		out.Queue = append(out.Queue, Operation{o.Name, o.Target(), string(o.Action), o.Message, o.Unmet})
@@ -73,14 +73,14 @@ func ExplanationOf(ctx context.Context, c *capture.Capture, version string) (*Ex
 	if len(out.Queue) > 0 {
 		out.Operation, out.Queue = &out.Queue[0], out.Queue[1:]
 	}
-	out.Answer = answer(v, e)
+	out.Answer = answer(c, e)
 	for _, wait := range e.Waits {
 		if !strings.Contains(out.Answer, strings.TrimPrefix(wait.Message, "waiting ")) {
 			out.Waits = append(out.Waits, wait.Message)
 		}
 	}
-	if c.Cluster.Spec.Paused && c.Cluster.DeletionTimestamp == nil {
-		next, err := nextStep(ctx, resumed(c))
+	if captured.Cluster.Spec.Paused && captured.Cluster.DeletionTimestamp == nil {
+		next, err := nextStep(ctx, resumed(captured))
 		if err != nil {
 			return nil, err
 		}
@@ -90,14 +90,14 @@ func ExplanationOf(ctx context.Context, c *capture.Capture, version string) (*Ex
 }
 
 // answer says what the operator does, or why it does nothing.
-func answer(v *observed.Cluster, e cellcluster.Explanation) string {
+func answer(c *observed.Cluster, e cellcluster.Explanation) string {
 	switch {
-	case v.Object.DeletionTimestamp != nil:
+	case c.Object.DeletionTimestamp != nil:
 		return "The cluster is being deleted. Kubernetes deletes its objects, and the operator does nothing more."
-	case v.Object.Spec.Paused:
-		return fmt.Sprintf("The operator does nothing, since spec.paused is true. To let it continue, run kubectl cell resume %s.", v.Object.Name)
-	case v.IsSuspended() && len(e.Problems) == 0:
-		return fmt.Sprintf("The cluster is suspended: no pod runs, and the volumes keep the data. kubectl cell wake %s starts it again.", v.Object.Name)
+	case c.Object.Spec.Paused:
+		return fmt.Sprintf("The operator does nothing, since spec.paused is true. To let it continue, run kubectl cell resume %s.", c.Object.Name)
+	case c.IsSuspended() && len(e.Problems) == 0:
+		return fmt.Sprintf("The cluster is suspended: no pod runs, and the volumes keep the data. kubectl cell wake %s starts it again.", c.Object.Name)
 	case e.Repairs:
 		return "The operator is repairing a broken pod first: " + firstMessage(e.Waits) + "."
 	case len(e.Operations) > 0 && e.Operations[0].Action != "":
@@ -122,12 +122,12 @@ func firstMessage(causes []manager.Cause) string {
 const nothingToDo = "nothing to do"
 
 // nextStep returns what the operator would do next in a capture, in one sentence.
-func nextStep(ctx context.Context, c *capture.Capture) (string, error) {
-	v, err := c.Observe()
+func nextStep(ctx context.Context, captured *capture.Capture) (string, error) {
+	c, err := captured.Observe()
 	if err != nil {
 		return "", err
 	}
-	e, err := cellcluster.Explain(ctx, v)
+	e, err := cellcluster.Explain(ctx, c)
 	if err != nil {
 		return "", err
 	}
@@ -138,33 +138,33 @@ func nextStep(ctx context.Context, c *capture.Capture) (string, error) {
 }
 
 // facts returns what is not as it should be, from PD over nodes and members to cells.
-func facts(v *observed.Cluster) []string {
-	if v.IsSuspended() {
+func facts(c *observed.Cluster) []string {
+	if c.IsSuspended() {
 		return nil // nobody misses its members
 	}
 	var out []string
-	if why := v.CheckStoresKnown(); why != nil && v.IsBootstrapped() {
+	if why := c.CheckStoresKnown(); why != nil && c.IsBootstrapped() {
 		out = append(out, why.Error())
 	}
-	for _, name := range nodeNames(v) {
-		switch node := v.Nodes[name]; {
+	for _, name := range nodeNames(c) {
+		switch node := c.Nodes[name]; {
 		case observed.IsNodeNotReady(node):
 			out = append(out, fmt.Sprintf("node %s does not answer", name))
 		case node.Spec.Unschedulable:
 			out = append(out, fmt.Sprintf("node %s is cordoned", name))
 		}
 	}
-	for _, m := range members(v) {
+	for _, m := range members(c) {
 		if !m.Healthy {
 			out = append(out, strings.TrimSpace(fmt.Sprintf("%s %s: %s", cmp.Or(m.Pod, "a store"), onNode(m.Node), m.State)))
 		}
 	}
-	for _, s := range []*observed.MemberSet{&v.PD, &v.Store} {
+	for _, s := range []*observed.MemberSet{&c.PD, &c.Store} {
 		if old := manager.OutdatedPods(s); len(old) > 0 {
 			out = append(out, fmt.Sprintf("%s with an older spec: %s", s.Component, joinNames(old)))
 		}
 	}
-	if cells := countCells(v); cells != nil && cells.Incomplete+cells.Leaderless > 0 {
+	if cells := countCells(c); cells != nil && cells.Incomplete+cells.Leaderless > 0 {
 		out = append(out, strings.TrimSuffix(cells.String(), "."))
 	}
 	return out

@@ -31,16 +31,16 @@ type LeaderMove struct {
 
 // MoveLeaders prepares to move the leaders away from the store in a pod, and to keep them away for some time. factory
 // returns clients of the cluster's PDs.
-func MoveLeaders(c *capture.Capture, factory pdapi.Factory, pod string, keep time.Duration) (*LeaderMove, error) {
-	v, err := c.Observe()
+func MoveLeaders(captured *capture.Capture, factory pdapi.Factory, pod string, keep time.Duration) (*LeaderMove, error) {
+	c, err := captured.Observe()
 	if err != nil {
 		return nil, err
 	}
-	component, m, err := findMember(v, pod)
+	component, m, err := findMember(c, pod)
 	if err != nil {
 		return nil, err
 	}
-	switch why := v.CheckStoresKnown(); {
+	switch why := c.CheckStoresKnown(); {
 	case component != naming.Store:
 		return nil, fmt.Errorf("%s is a PD, and only stores lead cells", pod)
 	case why != nil:
@@ -48,7 +48,7 @@ func MoveLeaders(c *capture.Capture, factory pdapi.Factory, pod string, keep tim
 	case m.Store == nil:
 		return nil, fmt.Errorf("PD knows no store in pod %s", pod)
 	}
-	transfers, stuck := store.ChooseTransfers(v.PDState, m.Store.ID)
+	transfers, stuck := store.ChooseTransfers(c.PDState, m.Store.ID)
 	if len(transfers) == 0 && keep == 0 {
 		return nil, fmt.Errorf("nothing to do: %s leads no cell that another store could lead", pod)
 	}
@@ -60,7 +60,7 @@ func MoveLeaders(c *capture.Capture, factory pdapi.Factory, pod string, keep tim
 		effect += fmt.Sprintf(" They are kept away for %v, while this command runs.", keep)
 	}
 	effect += " After that, PD moves some of them back."
-	return &LeaderMove{Effect: effect, cluster: v, store: m.Store.ID, factory: factory}, nil
+	return &LeaderMove{Effect: effect, cluster: c, store: m.Store.ID, factory: factory}, nil
 }
 
 // leaderInterval is the time between two looks at the leaders.
@@ -73,14 +73,14 @@ func (x *LeaderMove) Run(ctx context.Context, w io.Writer, keep time.Duration) e
 	defer client.Close()
 	deadline, last := time.Now().Add(keep), -1
 	for {
-		v := x.cluster.Refresh(ctx, client)
+		c := x.cluster.Refresh(ctx, client)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if why := v.CheckPD(); why != nil {
+		if why := c.CheckPD(); why != nil {
 			return fmt.Errorf("move leaders: %s", why)
 		}
-		transfers, _ := store.ChooseTransfers(v.PDState, x.store)
+		transfers, _ := store.ChooseTransfers(c.PDState, x.store)
 		if len(transfers) != last {
 			last = len(transfers)
 			fmt.Fprintf(w, "%d leaders to move\n", last)

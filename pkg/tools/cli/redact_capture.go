@@ -43,14 +43,14 @@ func keepHashes(from, to *capture.Capture) error {
 }
 
 // restartHashes returns the hashes of the pod templates that the spec asks for, in the order of the components.
-func restartHashes(c *capture.Capture) ([]string, error) {
-	v, err := c.Observe()
+func restartHashes(captured *capture.Capture) ([]string, error) {
+	c, err := captured.Observe()
 	if err != nil {
 		return nil, err
 	}
-	pd, pdErr := desired.PDStatefulSet(v.Object, 1, v.LauncherImage)
-	store, storeErr := desired.StoreStatefulSet(v.Object, 1, v.LauncherImage)
-	proxy, proxyErr := desired.ProxyDeployment(v.Object, nil, v.LauncherImage)
+	pd, pdErr := desired.PDStatefulSet(c.Object, 1, c.LauncherImage)
+	store, storeErr := desired.StoreStatefulSet(c.Object, 1, c.LauncherImage)
+	proxy, proxyErr := desired.ProxyDeployment(c.Object, nil, c.LauncherImage)
 	if err := errors.Join(pdErr, storeErr, proxyErr); err != nil {
 		return nil, err
 	}

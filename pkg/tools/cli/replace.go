@@ -16,20 +16,20 @@ import (
 )
 
 // Replace returns the change that gives a PD or a store a new volume. With cancel, it takes back an earlier request.
-func Replace(ctx context.Context, c *capture.Capture, version, pod string, cancel bool) (*Change, error) {
-	v, err := c.Observe()
+func Replace(ctx context.Context, captured *capture.Capture, version, pod string, cancel bool) (*Change, error) {
+	c, err := captured.Observe()
 	if err != nil {
 		return nil, err
 	}
-	component, m, err := findMember(v, pod)
+	component, m, err := findMember(c, pod)
 	if err != nil {
 		return nil, err
 	}
 	if m.Claim == nil {
 		return nil, fmt.Errorf("%s has no volume claim that could be replaced", pod)
 	}
-	next := *c
-	next.Claims = slices.Clone(c.Claims)
+	next := *captured
+	next.Claims = slices.Clone(captured.Claims)
 	i := slices.IndexFunc(next.Claims, func(p corev1.PersistentVolumeClaim) bool { return p.Name == m.Claim.Name })
 	next.Claims[i] = *next.Claims[i].DeepCopy()
 	requested := next.Claims[i].Annotations[naming.AnnotationReplace]
@@ -50,10 +50,10 @@ func Replace(ctx context.Context, c *capture.Capture, version, pod string, cance
 	if err != nil {
 		return nil, err
 	}
-	return newChange(ctx, &next, version, replaceEffect(v, component, pod, cancel), e)
+	return newChange(ctx, &next, version, replaceEffect(c, component, pod, cancel), e)
 }
 
-func replaceEffect(v *observed.Cluster, component naming.Component, pod string, cancel bool) string {
+func replaceEffect(c *observed.Cluster, component naming.Component, pod string, cancel bool) string {
 	switch {
 	case cancel && component == naming.Store:
 		return fmt.Sprintf("%s keeps its volume, unless PD is already draining the store.", pod)
@@ -64,21 +64,21 @@ func replaceEffect(v *observed.Cluster, component naming.Component, pod string, 
 	if component == naming.Store {
 		text = fmt.Sprintf("PD moves the data of %s to the other stores. Then %s gets a new volume, and PD fills it.", pod, pod)
 	}
-	if v.Object.Spec.PVReclaimPolicy == corev1.PersistentVolumeReclaimDelete {
+	if c.Object.Spec.PVReclaimPolicy == corev1.PersistentVolumeReclaimDelete {
 		return text + " The old volume is deleted."
 	}
 	return text + " The old volume is released and keeps its data."
 }
 
 // findMember returns the PD or store in a pod.
-func findMember(v *observed.Cluster, pod string) (naming.Component, *observed.Member, error) {
-	for _, s := range []*observed.MemberSet{&v.PD, &v.Store} {
+func findMember(c *observed.Cluster, pod string) (naming.Component, *observed.Member, error) {
+	for _, s := range []*observed.MemberSet{&c.PD, &c.Store} {
 		for _, m := range s.Members {
 			if m.Name == pod {
 				return s.Component, m, nil
 			}
 		}
 	}
-	all := joinNames(slices.Concat(v.PD.WithPods(), v.Store.WithPods()))
-	return "", nil, fmt.Errorf("%s is not a PD or store of cluster %s; its members are %s", pod, v.Object.Name, all)
+	all := joinNames(slices.Concat(c.PD.WithPods(), c.Store.WithPods()))
+	return "", nil, fmt.Errorf("%s is not a PD or store of cluster %s; its members are %s", pod, c.Object.Name, all)
 }

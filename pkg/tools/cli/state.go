@@ -28,18 +28,18 @@ const (
 var healthyStates = map[string]bool{leads: true, follows: true, up: true}
 
 // podTrouble returns why a pod needs attention in a few words, or "" if it does not.
-func podTrouble(v *observed.Cluster, p *corev1.Pod) string {
+func podTrouble(c *observed.Cluster, p *corev1.Pod) string {
 	switch {
 	case p == nil:
 		return "no pod"
-	case v.NodeBlockingDeletion(p) != "":
+	case c.NodeBlockingDeletion(p) != "":
 		return "terminating, and the node does not answer"
 	case p.DeletionTimestamp != nil:
 		return "terminating"
 	case observed.IsPodReady(p):
 		return ""
 	}
-	state := "not ready for " + humanDuration(observed.NotReadyFor(p, v.Now))
+	state := "not ready for " + humanDuration(observed.NotReadyFor(p, c.Now))
 	switch observed.DiagnosePod(p).Kind {
 	case observed.Failing:
 		return state + ", failing"
@@ -49,11 +49,11 @@ func podTrouble(v *observed.Cluster, p *corev1.Pod) string {
 	return state
 }
 
-func pdState(v *observed.Cluster, m *observed.Member) string {
+func pdState(c *observed.Cluster, m *observed.Member) string {
 	switch {
-	case !v.IsPDAvailable():
+	case !c.IsPDAvailable():
 		return ""
-	case v.PDLeaderPod() == m.Name:
+	case c.PDLeaderPod() == m.Name:
 		return leads
 	case m.State == observed.Joined:
 		return follows
@@ -63,8 +63,8 @@ func pdState(v *observed.Cluster, m *observed.Member) string {
 	return unregistered
 }
 
-func storeState(v *observed.Cluster, m *observed.Member) string {
-	if !v.AreStoresKnown() {
+func storeState(c *observed.Cluster, m *observed.Member) string {
+	if !c.AreStoresKnown() {
 		return ""
 	}
 	switch m.State {
@@ -79,16 +79,16 @@ func storeState(v *observed.Cluster, m *observed.Member) string {
 }
 
 // storeNumbers returns what PD says of a store, or nil if PD does not know the store or gives no answer.
-func storeNumbers(v *observed.Cluster, m *observed.Member) *Store {
-	if m.Store == nil || !v.IsPDAvailable() {
+func storeNumbers(c *observed.Cluster, m *observed.Member) *Store {
+	if m.Store == nil || !c.IsPDAvailable() {
 		return nil
 	}
 	s := &Store{ID: m.Store.ID, Cells: m.Store.CellCount, Leaders: m.Store.LeaderCount, Capacity: m.Store.Capacity}
 	if s.Capacity > 0 {
 		s.Used = s.Capacity - min(m.Store.Available, s.Capacity)
 	}
-	if !v.PDState.CellsAt.IsZero() { // the cells know better, since they report more often
-		s.Cells, s.Leaders = countReplicas(v.PDState.Cells, s.ID), v.LeaderCount(s.ID)
+	if !c.PDState.CellsAt.IsZero() { // the cells know better, since they report more often
+		s.Cells, s.Leaders = countReplicas(c.PDState.Cells, s.ID), c.LeaderCount(s.ID)
 	}
 	return s
 }
@@ -104,6 +104,6 @@ func countReplicas(cells []pdapi.Cell, store uint64) int {
 }
 
 // nodeNames returns the names of the nodes of a cluster's pods and volumes, sorted.
-func nodeNames(v *observed.Cluster) []string { return slices.Sorted(maps.Keys(v.Nodes)) }
+func nodeNames(c *observed.Cluster) []string { return slices.Sorted(maps.Keys(c.Nodes)) }
 
 func humanDuration(d time.Duration) string { return duration.HumanDuration(d) }

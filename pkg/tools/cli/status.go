@@ -81,29 +81,29 @@ type Store struct {
 }
 
 // StatusOf returns the status of a captured cluster. version is the version of this program.
-func StatusOf(ctx context.Context, c *capture.Capture, version string) (*Status, error) {
-	v, err := c.Observe()
+func StatusOf(ctx context.Context, captured *capture.Capture, version string) (*Status, error) {
+	c, err := captured.Observe()
 	if err != nil {
 		return nil, err
 	}
-	e, err := cellcluster.Explain(ctx, v)
+	e, err := cellcluster.Explain(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	recorded := &c.Cluster.Status
+	recorded := &captured.Cluster.Status
 	s := &Status{
-		Namespace: c.Cluster.Namespace,
-		Name:      c.Cluster.Name,
+		Namespace: captured.Cluster.Namespace,
+		Name:      captured.Cluster.Name,
 		Phase:     cmp.Or(recorded.Phase, v1alpha1.PhaseCreating),
 		Ready:     conditionStatus(recorded, v1alpha1.ConditionReady),
 		Available: conditionStatus(recorded, v1alpha1.ConditionAvailable),
 		Operation: recorded.Operation,
 		StandIn:   recorded.StandIn,
 		Problems:  problems(recorded, e),
-		Members:   members(v),
-		Cells:     countCells(v),
-		Notes:     Notes(c, version),
-		at:        c.At,
+		Members:   members(c),
+		Cells:     countCells(c),
+		Notes:     Notes(captured, version),
+		at:        captured.At,
 	}
 	for _, wait := range e.Waits {
 		if s.Operation == nil || wait.Reason != s.Operation.Type {
@@ -147,13 +147,13 @@ var onlyOperatorKnows = []string{
 	v1alpha1.ReasonContested, v1alpha1.ReasonWriteFailed, v1alpha1.ReasonOperatorFailed, v1alpha1.ReasonNameConflict,
 }
 
-func countCells(v *observed.Cluster) *Cells {
-	if !v.IsPDAvailable() || v.PDState.CellsAt.IsZero() {
+func countCells(c *observed.Cluster) *Cells {
+	if !c.IsPDAvailable() || c.PDState.CellsAt.IsZero() {
 		return nil
 	}
-	n := &Cells{Total: len(v.PDState.Cells), Incomplete: v.PDState.CellsMissingReplicas()}
-	for i := range v.PDState.Cells {
-		if v.PDState.Cells[i].Leader == nil {
+	n := &Cells{Total: len(c.PDState.Cells), Incomplete: c.PDState.CellsMissingReplicas()}
+	for i := range c.PDState.Cells {
+		if c.PDState.Cells[i].Leader == nil {
 			n.Leaderless++
 		}
 	}
@@ -161,26 +161,26 @@ func countCells(v *observed.Cluster) *Cells {
 }
 
 // members returns all members by zone, node and name. Those without a node come last.
-func members(v *observed.Cluster) []Member {
+func members(c *observed.Cluster) []Member {
 	var out []Member
-	for _, m := range withMissing(&v.PD) {
-		out = append(out, describe(v, naming.PD, m.Name, m.Pod, pdState(v, m)))
+	for _, m := range withMissing(&c.PD) {
+		out = append(out, describe(c, naming.PD, m.Name, m.Pod, pdState(c, m)))
 	}
-	for _, m := range withMissing(&v.Store) {
-		x := describe(v, naming.Store, m.Name, m.Pod, storeState(v, m))
-		x.Store = storeNumbers(v, m)
+	for _, m := range withMissing(&c.Store) {
+		x := describe(c, naming.Store, m.Name, m.Pod, storeState(c, m))
+		x.Store = storeNumbers(c, m)
 		out = append(out, x)
 	}
-	for _, m := range v.Stores() {
+	for _, m := range c.Stores() {
 		if m.Ordinal < 0 {
 			state := "in no pod of this cluster, at " + m.Store.Address
-			out = append(out, Member{Component: naming.Store, State: state, Store: storeNumbers(v, m)})
+			out = append(out, Member{Component: naming.Store, State: state, Store: storeNumbers(c, m)})
 		}
 	}
-	for _, p := range v.Proxy.Pods {
-		out = append(out, describe(v, naming.Proxy, p.Name, p, ""))
+	for _, p := range c.Proxy.Pods {
+		out = append(out, describe(c, naming.Proxy, p.Name, p, ""))
 	}
-	if v.IsSuspended() {
+	if c.IsSuspended() {
 		for i := range out {
 			out[i].State, out[i].Healthy = "suspended", true
 		}
@@ -210,9 +210,9 @@ func withMissing(s *observed.MemberSet) []*observed.Member {
 }
 
 // describe returns a member with what its pod and its node say. state is what PD says, or "" if PD says nothing.
-func describe(v *observed.Cluster, component naming.Component, name string, p *corev1.Pod, state string) Member {
-	m := Member{Component: component, Pod: name, Node: nodeOf(p), Zone: zoneOf(v, p)}
-	trouble := podTrouble(v, p)
+func describe(c *observed.Cluster, component naming.Component, name string, p *corev1.Pod, state string) Member {
+	m := Member{Component: component, Pod: name, Node: nodeOf(p), Zone: zoneOf(c, p)}
+	trouble := podTrouble(c, p)
 	switch {
 	case trouble == "" && state == "":
 		m.State, m.Healthy = "ready", true
@@ -233,12 +233,12 @@ func nodeOf(p *corev1.Pod) string {
 	return p.Spec.NodeName
 }
 
-func zoneOf(v *observed.Cluster, p *corev1.Pod) string {
+func zoneOf(c *observed.Cluster, p *corev1.Pod) string {
 	if p == nil || p.Spec.NodeName == "" {
 		return ""
 	}
-	if node := v.Nodes[p.Spec.NodeName]; node != nil {
-		return node.Labels[v.Object.Spec.Store.LocationLabels.Zone]
+	if node := c.Nodes[p.Spec.NodeName]; node != nil {
+		return node.Labels[c.Object.Spec.Store.LocationLabels.Zone]
 	}
 	at, _ := observed.AnnotatedLocation(p)
 	return at.Zone

@@ -37,16 +37,16 @@ func emptyKubernetes(nodes int) *capture.Capture {
 // captureCluster captures a settled cluster with a number of cells. The operator has created it in a simulated world.
 func captureCluster(t testing.TB, nodes, cells int, modify ...func(*v1alpha1.CellCluster)) *capture.Capture {
 	t.Helper()
-	c := emptyKubernetes(nodes)
-	c.Cluster = ct.Cluster("demo", modify...)
-	v, err := c.Observe()
+	captured := emptyKubernetes(nodes)
+	captured.Cluster = ct.Cluster("demo", modify...)
+	c, err := captured.Observe()
 	require.NoError(t, err)
-	s, err := newSimulation(c, v, c.Cluster)
+	s, err := newSimulation(captured, c, captured.Cluster)
 	require.NoError(t, err)
 	s.world.Cells = cells
 	require.NoError(t, s.run(t.Context()))
 	require.True(t, isReady(s.readCluster()), "%+v", s.readCluster().Status)
-	captured := s.capture(t, c.Operator)
+	captured = s.capture(t, captured.Operator)
 	fillDisks(captured)
 	return captured
 }

@@ -66,27 +66,27 @@ const (
 
 // Make returns what the operator would do if a captured cluster had the spec of edited, which must be valid. The cluster need
 // not exist yet: then the capture holds only what else is known.
-func Make(ctx context.Context, c *capture.Capture, edited *v1alpha1.CellCluster) (*Plan, error) {
+func Make(ctx context.Context, captured *capture.Capture, edited *v1alpha1.CellCluster) (*Plan, error) {
 	if err := checkSize(&edited.Spec); err != nil {
 		return nil, err
 	}
-	v, err := c.Observe()
+	c, err := captured.Observe()
 	if err != nil {
 		return nil, err
 	}
 	complete := edited.DeepCopy()
 	v1alpha1.SetDefaults(complete)
 	heartbeat := complete.Spec.Store.Config.CellHeartbeatInterval.Duration
-	p := &Plan{Cluster: edited.Namespace + "/" + edited.Name, Steps: []*Step{}, RestsOn: restsOn(c, v, heartbeat)}
-	if v.PD.IsSuspended() && v.IsBootstrapped() {
-		v.SetPDState(rememberedPD(v))
+	p := &Plan{Cluster: edited.Namespace + "/" + edited.Name, Steps: []*Step{}, RestsOn: restsOn(captured, c, heartbeat)}
+	if c.PD.IsSuspended() && c.IsBootstrapped() {
+		c.SetPDState(rememberedPD(c))
 		p.RestsOn = append(p.RestsOn, "the members that the status remembers, since PD is suspended")
 	}
-	if why := v.CheckPD(); why != nil && v.IsBootstrapped() {
+	if why := c.CheckPD(); why != nil && c.IsBootstrapped() {
 		p.End, p.EndMessage = Waiting, why.Error()+"; until that changes, the operator restarts and moves nothing, and nothing can be planned"
 		return p, nil
 	}
-	s, err := newSimulation(c, v, edited)
+	s, err := newSimulation(captured, c, edited)
 	if err != nil {
 		return nil, err
 	}
@@ -125,12 +125,12 @@ func checkSize(s *v1alpha1.CellClusterSpec) error {
 }
 
 // rememberedPD returns what the status remembers of a suspended PD. Nobody knows the cells, so a single one stands for all.
-func rememberedPD(v *observed.Cluster) *pdstate.Snapshot {
-	s := capture.LastAnswer(v, v.Now)
+func rememberedPD(c *observed.Cluster) *pdstate.Snapshot {
+	s := capture.LastAnswer(c, c.Now)
 	s.Err = nil
-	s.System.MaxReplicas = int(*v.Object.Spec.PD.Config.MaxReplicas)
+	s.System.MaxReplicas = int(*c.Object.Spec.PD.Config.MaxReplicas)
 	for i := range s.Members {
-		s.Members[i].ClusterID = v.PDClusterID()
+		s.Members[i].ClusterID = c.PDClusterID()
 	}
 	cell := pdapi.Cell{ID: 1}
 	for _, store := range s.Stores {
@@ -138,7 +138,7 @@ func rememberedPD(v *observed.Cluster) *pdstate.Snapshot {
 			cell.Peers = append(cell.Peers, pdapi.Peer{ID: store.ID, StoreID: store.ID})
 		}
 	}
-	s.Cells, s.CellsAt = []pdapi.Cell{cell}, v.Now
+	s.Cells, s.CellsAt = []pdapi.Cell{cell}, c.Now
 	return s
 }
 
@@ -184,16 +184,16 @@ func (p *Plan) estimate(s *simulation, heartbeat time.Duration) {
 }
 
 // restsOn lists what a plan rests on.
-func restsOn(c *capture.Capture, v *observed.Cluster, heartbeat time.Duration) []string {
-	out := []string{fmt.Sprintf("the cluster's objects at %s", c.At.UTC().Format(time.RFC3339))}
-	if v.IsPDAvailable() && v.IsBootstrapped() {
+func restsOn(captured *capture.Capture, c *observed.Cluster, heartbeat time.Duration) []string {
+	out := []string{fmt.Sprintf("the cluster's objects at %s", captured.At.UTC().Format(time.RFC3339))}
+	if c.IsPDAvailable() && c.IsBootstrapped() {
 		used := uint64(0)
-		for _, m := range v.Stores() {
+		for _, m := range c.Stores() {
 			used += m.Store.UsedSize
 		}
-		out = append(out, fmt.Sprintf("PD's answer at that time: %d stores with %d cells, and %s on their disks", len(v.Stores()), v.PDState.System.CellCount, FormatBytes(used)))
+		out = append(out, fmt.Sprintf("PD's answer at that time: %d stores with %d cells, and %s on their disks", len(c.Stores()), c.PDState.System.CellCount, FormatBytes(used)))
 	}
-	for _, u := range c.Unread {
+	for _, u := range captured.Unread {
 		out = append(out, fmt.Sprintf("incomplete data, without %s: %s", u.What, strings.TrimSuffix(u.Why, ".")))
 	}
 	return append(out,

@@ -175,19 +175,19 @@ func TestPlanOfNewCluster(t *testing.T) {
 
 // A plan for a suspended cluster rests on what its status remembers.
 func TestPlanOfWaking(t *testing.T) {
-	c := captureCluster(t, 6, 8)
-	v, err := c.Observe()
+	captured := captureCluster(t, 6, 8)
+	c, err := captured.Observe()
 	require.NoError(t, err)
-	suspended := c.Cluster.DeepCopy()
+	suspended := captured.Cluster.DeepCopy()
 	suspended.Spec.Suspend = true
-	s, err := newSimulation(c, v, suspended)
+	s, err := newSimulation(captured, c, suspended)
 	require.NoError(t, err)
 	require.NoError(t, s.run(t.Context()))
 
-	c = s.capture(t, c.Operator)
-	edited := c.Cluster.DeepCopy()
+	captured = s.capture(t, captured.Operator)
+	edited := captured.Cluster.DeepCopy()
 	edited.Spec.Suspend = false
-	p, err := Make(t.Context(), c, edited)
+	p, err := Make(t.Context(), captured, edited)
 	require.NoError(t, err)
 	assert.Equal(t, Ready, p.End, p.EndMessage)
 	var text bytes.Buffer

@@ -54,10 +54,10 @@ type simulation struct {
 	held string
 }
 
-func newSimulation(c *capture.Capture, v *observed.Cluster, edited *v1alpha1.CellCluster) (*simulation, error) {
-	s := &simulation{clock: clocktesting.NewFakeClock(c.At), lastChange: c.At}
+func newSimulation(captured *capture.Capture, c *observed.Cluster, edited *v1alpha1.CellCluster) (*simulation, error) {
+	s := &simulation{clock: clocktesting.NewFakeClock(captured.At), lastChange: captured.At}
 	var err error
-	if s.world, err = sim.Restore(append(c.Objects(), c.Cluster), v, s.clock.Now); err != nil {
+	if s.world, err = sim.Restore(append(captured.Objects(), captured.Cluster), c, s.clock.Now); err != nil {
 		return nil, err
 	}
 	s.recorder = NewRecorder(s.world)
@@ -67,7 +67,7 @@ func newSimulation(c *capture.Capture, v *observed.Cluster, edited *v1alpha1.Cel
 	s.world.API.Replace(next, hasNewSpec)
 	s.allowUpdates()
 
-	o := c.Options()
+	o := captured.Options()
 	o.Kube, o.Cells = s.world.API.Connect(sim.Link{Intercept: s.recorder.InterceptKubernetes})
 	o.Events, o.PD, o.Clock = &record.FakeRecorder{}, s.world.PDClients(s.recorder.InterceptPD), s.clock
 	s.operator, err = cellcluster.NewStepper(o)

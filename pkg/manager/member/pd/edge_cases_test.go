@@ -32,9 +32,9 @@ import (
 )
 
 // firstStep returns the step of the first operation that has one.
-func firstStep(v *observed.Cluster) *manager.Step {
+func firstStep(c *observed.Cluster) *manager.Step {
 	for _, o := range cellcluster.Operations(pd.NewMemberManager(nil), store.NewMemberManager(nil)) {
-		if s := o.Decide(v); s != nil {
+		if s := o.Decide(c); s != nil {
 			return s
 		}
 	}
@@ -80,39 +80,39 @@ func withPDReplicas(c *v1alpha1.CellCluster, n int32) *FakeDependencies {
 // From one PD to three: as soon as the second PD is a member, the first has no quorum without it. So it must
 // run by then. Until then it can be removed again.
 func TestSecondPDRunsBeforeJoining(t *testing.T) {
-	c := Cluster("demo", Bootstrapped, pdReplicas(1))
+	cc := Cluster("demo", Bootstrapped, pdReplicas(1))
 	one := func(modify ...StateModifier) *pdstate.Snapshot {
-		return PDState(c, append([]StateModifier{Stores(3), func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) { s.Members = s.Members[:1] }}, modify...)...)
+		return PDState(cc, append([]StateModifier{Stores(3), func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) { s.Members = s.Members[:1] }}, modify...)...)
 	}
-	f := Settled(c)
-	c.Spec.PD.Replicas = 3
-	v := f.Observe(c, one())
-	assert.Len(t, pd.DecideMembership(v, 1).Members, 2, "the pod will find its PD in the list")
-	step := firstStep(v)
+	f := Settled(cc)
+	cc.Spec.PD.Replicas = 3
+	c := f.Observe(cc, one())
+	assert.Len(t, pd.DecideMembership(c, 1).Members, 2, "the pod will find its PD in the list")
+	step := firstStep(c)
 	assert.Equal(t, manager.Action("AddPod"), step.Action, step.Message)
 	assert.Equal(t, "demo-pd-1", step.Target())
 
-	c.Spec.PD.Replicas = 1
-	f = withPDReplicas(c, 2)
-	f.Add(Claim(c, naming.PD, 1))
+	cc.Spec.PD.Replicas = 1
+	f = withPDReplicas(cc, 2)
+	f.Add(Claim(cc, naming.PD, 1))
 	tests := map[string]struct {
 		pod  *corev1.Pod
 		want int32
 		do   manager.Action
 	}{
-		"it has no node":               {Pod(c, naming.PD, 1, Unschedulable("no room")), 3, ""},
-		"it has just started":          {Pod(c, naming.PD, 1, Age(8*time.Second), Running), 3, ""},
-		"it has been running":          {Pod(c, naming.PD, 1, Age(time.Minute), Running), 3, "AddMember"},
-		"it is not wanted any more":    {Pod(c, naming.PD, 1, Unschedulable("no room")), 1, "RemovePod"},
-		"it runs, and is not wanted":   {Pod(c, naming.PD, 1, Age(time.Minute), Running), 1, "RemovePod"},
-		"its image cannot be pulled":   {Pod(c, naming.PD, 1, Age(time.Hour), Waiting("ImagePullBackOff", "x")), 3, ""},
-		"its claim is wanted by users": {Pod(c, naming.PD, 1, Age(time.Minute), Running), 2, "AddMember"},
+		"it has no node":               {Pod(cc, naming.PD, 1, Unschedulable("no room")), 3, ""},
+		"it has just started":          {Pod(cc, naming.PD, 1, Age(8*time.Second), Running), 3, ""},
+		"it has been running":          {Pod(cc, naming.PD, 1, Age(time.Minute), Running), 3, "AddMember"},
+		"it is not wanted any more":    {Pod(cc, naming.PD, 1, Unschedulable("no room")), 1, "RemovePod"},
+		"it runs, and is not wanted":   {Pod(cc, naming.PD, 1, Age(time.Minute), Running), 1, "RemovePod"},
+		"its image cannot be pulled":   {Pod(cc, naming.PD, 1, Age(time.Hour), Waiting("ImagePullBackOff", "x")), 3, ""},
+		"its claim is wanted by users": {Pod(cc, naming.PD, 1, Age(time.Minute), Running), 2, "AddMember"},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			c.Spec.PD.Replicas = test.want
+			cc.Spec.PD.Replicas = test.want
 			f.Add(test.pod)
-			step := firstStep(f.Observe(c, one()))
+			step := firstStep(f.Observe(cc, one()))
 			require.NotNil(t, step)
 			assert.Equal(t, test.do, step.Action, step.Message)
 			assert.Equal(t, "demo-pd-1", step.Target())
@@ -123,13 +123,13 @@ func TestSecondPDRunsBeforeJoining(t *testing.T) {
 // A cluster is recreated over old volumes, and one volume is lost. The PD that starts first must not form a
 // new cluster.
 func TestRecreateOverOldVolumes(t *testing.T) {
-	c := Cluster("demo")
+	cc := Cluster("demo")
 	f := NewFakeDependencies()
 	for i := int32(1); i < 3; i++ {
-		f.Add(Claim(c, naming.PD, i, func(p *corev1.PersistentVolumeClaim) { p.Labels[naming.LabelMemberID] = "a1" }))
+		f.Add(Claim(cc, naming.PD, i, func(p *corev1.PersistentVolumeClaim) { p.Labels[naming.LabelMemberID] = "a1" }))
 	}
-	v := f.Observe(c, nil)
-	join := pd.DecideMembership(v, pd.Scaler{}.Replicas(v))
+	c := f.Observe(cc, nil)
+	join := pd.DecideMembership(c, pd.Scaler{}.Replicas(c))
 	assert.Equal(t, startplan.ClusterExisting, join.State)
 	require.Len(t, join.Members, 3)
 	refused := errors.New("connection refused")
@@ -137,7 +137,7 @@ func TestRecreateOverOldVolumes(t *testing.T) {
 		Answers: []membership.Answer{{From: join.Members[1], Err: refused}, {From: join.Members[2], Err: refused}}})
 	assert.False(t, verdict.MayStart)
 
-	assert.Equal(t, startplan.ClusterNew, pd.DecideMembership(NewFakeDependencies(Claim(c, naming.PD, 0)).Observe(c, nil), 3).State, "volumes without data")
+	assert.Equal(t, startplan.ClusterNew, pd.DecideMembership(NewFakeDependencies(Claim(cc, naming.PD, 0)).Observe(cc, nil), 3).State, "volumes without data")
 }
 
 // Somebody scales the StatefulSet to zero. There is no PD left to ask, so all of them are recreated.
@@ -163,30 +163,30 @@ func TestReplicasChangedBeforeBootstrap(t *testing.T) {
 
 // A deleted claim disappears as soon as its pod stops, so the pod keeps running until its PD is replaced.
 func TestDeletedClaimBlocksRestart(t *testing.T) {
-	c := Cluster("demo", Bootstrapped, pdReplicas(1))
-	f := withOutdatedPDs(c, 0)
-	f.Add(Claim(c, naming.PD, 0, terminatingClaim))
+	cc := Cluster("demo", Bootstrapped, pdReplicas(1))
+	f := withOutdatedPDs(cc, 0)
+	f.Add(Claim(cc, naming.PD, 0, terminatingClaim))
 	one := func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) { s.Members = s.Members[:1] }
-	v := f.Observe(c, PDState(c, Stores(3), one))
-	step := operation("UpgradePD").Decide(v)
+	c := f.Observe(cc, PDState(cc, Stores(3), one))
+	step := operation("UpgradePD").Decide(c)
 	assert.Empty(t, step.Action)
 	assert.Contains(t, step.Message, "volume claim data-demo-pd-0 has been deleted")
 
-	c.Spec.PD.Replicas = 3
+	cc.Spec.PD.Replicas = 3
 	r := newFixture(f)
-	result := r.sync(t, c, PDState(c, Stores(3), one))
+	result := r.sync(t, cc, PDState(cc, Stores(3), one))
 	require.NotEmpty(t, result.Problems)
 	assert.Contains(t, result.Problems[0].Message, "PD demo-pd-0 cannot be replaced: that takes at least 3 PDs")
-	step = firstStep(f.Observe(c, PDState(c, Stores(3), one)))
+	step = firstStep(f.Observe(cc, PDState(cc, Stores(3), one)))
 	assert.NotEqual(t, v1alpha1.ReasonReplacing, step.Type, "more PDs are the way out: "+step.Message)
 
-	assert.Nil(t, operation("RestartLeaderlessPD").Decide(f.Observe(c, PDState(c, Stores(3), one, longWithoutLeader))), "its volume would go with it")
+	assert.Nil(t, operation("RestartLeaderlessPD").Decide(f.Observe(cc, PDState(cc, Stores(3), one, longWithoutLeader))), "its volume would go with it")
 }
 
 // A PD keeps its volume if it has recovered in the last moment or may have its data, unless a user has requested the
 // replacement.
 func TestRecoveredPDKeepsVolume(t *testing.T) {
-	c := Cluster("demo", Bootstrapped)
+	cc := Cluster("demo", Bootstrapped)
 	for name, test := range map[string]struct {
 		claim     func(*corev1.PersistentVolumeClaim)
 		meanwhile func(*fixture)
@@ -199,16 +199,16 @@ func TestRecoveredPDKeepsVolume(t *testing.T) {
 		"a user has requested it": {replacementRequested, func(*fixture) {}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := newFixture(replacementFakes(t, c, nil, longNotReady, nil, test.claim, nil))
-			AddStores(t, r.pd, c, 3)
+			r := newFixture(replacementFakes(t, cc, nil, longNotReady, nil, test.claim, nil))
+			AddStores(t, r.pd, cc, 3)
 			client := PDFactory(r.pd)(r.pd.Endpoints())
 			x, deps := operation("ReplacePD"), depsWith(r.FakeDependencies, func(*observed.Cluster) pdapi.Client { return client })
-			v := r.Observe(c, PDState(c, Stores(3)))
-			step := x.Decide(v)
+			c := r.Observe(cc, PDState(cc, Stores(3)))
+			step := x.Decide(c)
 			require.Equal(t, manager.Action("DeleteVolumeClaim"), step.Action, step.Message)
 			test.meanwhile(r)
 			r.Reset()
-			err := x.Act(t.Context(), deps, v, step)
+			err := x.Act(t.Context(), deps, c, step)
 			if test.err != "" {
 				assert.ErrorContains(t, err, test.err)
 				assert.Empty(t, r.Writes())
@@ -301,9 +301,9 @@ func TestRunRemediation(t *testing.T) {
 		"another has just ended":                  {func(p *pdsim.PD) error { p.StopMember("demo-pd-2"); return nil }, nil, "restart pod demo-pd-0"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := Cluster("demo", Bootstrapped)
-			r := newFixture(longReady(c))
-			AddStores(t, r.pd, c, 3)
+			cc := Cluster("demo", Bootstrapped)
+			r := newFixture(longReady(cc))
+			AddStores(t, r.pd, cc, 3)
 			r.pd.Wedge(r.pd.Leader())
 			factory := PDFactory(r.pd)
 			reached := r.pd.Endpoints()
@@ -311,13 +311,13 @@ func TestRunRemediation(t *testing.T) {
 				reached = reached[:2]
 			}
 			a, deps := operation("RestartLeaderlessPD"), depsWith(r.FakeDependencies, func(*observed.Cluster) pdapi.Client { return factory(reached) })
-			v := r.Observe(c, PDState(c, Stores(3), longWithoutLeader))
-			step := a.Decide(v)
+			c := r.Observe(cc, PDState(cc, Stores(3), longWithoutLeader))
+			step := a.Decide(c)
 			require.NotNil(t, step)
 			require.Equal(t, "demo-pd-0", step.Target())
 			require.NoError(t, test.meanwhile(r.pd))
 			r.Reset()
-			err := a.Act(t.Context(), deps, v, step)
+			err := a.Act(t.Context(), deps, c, step)
 			if test.fails == "" {
 				require.NoError(t, err)
 			} else {
@@ -338,20 +338,20 @@ func TestMemberKeptForQuorum(t *testing.T) {
 		"PD is back":   {pdsim.Healthy, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := clusterWithPDs(2)
-			r := newFixture(Settled(c))
-			r.Add(Claim(c, naming.PD, 2, Retired))
-			AddStores(t, r.pd, c, 3)
+			cc := clusterWithPDs(2)
+			r := newFixture(Settled(cc))
+			r.Add(Claim(cc, naming.PD, 2, Retired))
+			AddStores(t, r.pd, cc, 3)
 			client := PDFactory(r.pd)(r.pd.Endpoints())
-			state := PDState(c, Stores(3), listMembers(nil, 0, 1, 2), unavailableFor(time.Minute))
-			v := r.Observe(c, state)
+			state := PDState(cc, Stores(3), listMembers(nil, 0, 1, 2), unavailableFor(time.Minute))
+			c := r.Observe(cc, state)
 			x, deps := operation("FinishPDChange"), depsWith(r.FakeDependencies, func(*observed.Cluster) pdapi.Client { return client })
-			step := x.Decide(v)
+			step := x.Decide(c)
 			require.NotNil(t, step)
 			require.Equal(t, manager.Action("AddPod"), step.Action, step.Message)
 			r.pd.SetAllModes(test.mode)
 			r.Reset()
-			require.NoError(t, x.Act(t.Context(), deps, v, step))
+			require.NoError(t, x.Act(t.Context(), deps, c, step))
 			assert.Equal(t, test.want, r.Writes())
 		})
 	}

@@ -90,9 +90,9 @@ func memberNotStarted(ordinal int) StateModifier {
 }
 
 // replacedPD returns the PD whose volume is to be deleted now, or "".
-func replacedPD(v *observed.Cluster) string {
+func replacedPD(c *observed.Cluster) string {
 	for _, name := range []string{"ReplacePD", "ReplacePDOnRequest"} {
-		if step := operation(name).Decide(v); step != nil && step.Action == "DeleteVolumeClaim" {
+		if step := operation(name).Decide(c); step != nil && step.Action == "DeleteVolumeClaim" {
 			return step.Target()
 		}
 	}
@@ -114,8 +114,8 @@ func TestDecideReplacement(t *testing.T) {
 		"all is well":                   {},
 		"down for a while":              {pod: brieflyNotReady},
 		"gone for long":                 {pod: longNotReady, want: true},
-		"gone, and disabled":            {pod: longNotReady, spec: func(c *v1alpha1.CellCluster) { c.Spec.PD.Failover.Enabled = new(false) }},
-		"gone, and none is allowed":     {pod: longNotReady, spec: func(c *v1alpha1.CellCluster) { c.Spec.PD.Failover.MaxFailoverCount = new(int32(0)) }},
+		"gone, and disabled":            {pod: longNotReady, spec: func(cc *v1alpha1.CellCluster) { cc.Spec.PD.Failover.Enabled = new(false) }},
+		"gone, and none is allowed":     {pod: longNotReady, spec: func(cc *v1alpha1.CellCluster) { cc.Spec.PD.Failover.MaxFailoverCount = new(int32(0)) }},
 		"gone, and PD has no leader":    {pod: longNotReady, state: []StateModifier{Unreachable}},
 		"gone, and another is not well": {pod: longNotReady, other: brieflyNotReady},
 		"gone, its node is dead, and another runs an old spec": {pod: stuckOnDeadNode, other: func(p *corev1.Pod) { Ready(p); Outdated(p) }, want: true},
@@ -142,17 +142,17 @@ func TestDecideReplacement(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			c := Cluster("demo", Bootstrapped)
+			cc := Cluster("demo", Bootstrapped)
 			if test.pds > 0 {
-				c.Spec.PD.Replicas = test.pds
+				cc.Spec.PD.Replicas = test.pds
 			}
-			f := replacementFakes(t, c, nil, test.pod, test.other, test.claim, test.spec)
+			f := replacementFakes(t, cc, nil, test.pod, test.other, test.claim, test.spec)
 			f.Add(notReadyNode())
 			if test.store != nil {
-				f.Add(Pod(c, naming.Store, 0, Ready, test.store))
+				f.Add(Pod(cc, naming.Store, 0, Ready, test.store))
 			}
-			v := f.Observe(c, PDState(c, append([]StateModifier{Stores(3)}, test.state...)...))
-			assert.Equal(t, test.want, replacedPD(v) == "demo-pd-1")
+			c := f.Observe(cc, PDState(cc, append([]StateModifier{Stores(3)}, test.state...)...))
+			assert.Equal(t, test.want, replacedPD(c) == "demo-pd-1")
 		})
 	}
 }
@@ -177,10 +177,10 @@ func TestOngoingReplacement(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			c := Cluster("demo", Bootstrapped)
+			cc := Cluster("demo", Bootstrapped)
 			recorded := &desired.PDReplacement{Pod: "demo-pd-1", Member: 0xa1, Claim: "old"}
-			v := replacementFakes(t, c, recorded, test.pod, nil, test.claim, nil).Observe(c, PDState(c, append([]StateModifier{Stores(3)}, test.state...)...))
-			got := pd.OngoingReplacement(v, cmp.Or(test.replicas, 3))
+			c := replacementFakes(t, cc, recorded, test.pod, nil, test.claim, nil).Observe(cc, PDState(cc, append([]StateModifier{Stores(3)}, test.state...)...))
+			got := pd.OngoingReplacement(c, cmp.Or(test.replicas, 3))
 			if test.ongoing {
 				assert.Equal(t, recorded, got)
 			} else {
@@ -249,9 +249,9 @@ func TestDecideReplacementStep(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			c := Cluster("demo", Bootstrapped)
-			v := replacementFakes(t, c, test.noted, test.pod, test.other, test.claim, nil).Observe(c, PDState(c, append([]StateModifier{Stores(3)}, test.state...)...))
-			step := operation("ReplacePD").Decide(v)
+			cc := Cluster("demo", Bootstrapped)
+			c := replacementFakes(t, cc, test.noted, test.pod, test.other, test.claim, nil).Observe(cc, PDState(cc, append([]StateModifier{Stores(3)}, test.state...)...))
+			step := operation("ReplacePD").Decide(c)
 			if test.message == "" {
 				assert.Nil(t, step)
 				return

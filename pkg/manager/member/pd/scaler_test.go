@@ -118,15 +118,15 @@ func TestDecideChange(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			c := clusterWithPDs(test.have)
-			f := Settled(c)
+			cc := clusterWithPDs(test.have)
+			f := Settled(cc)
 			if test.stand != nil {
 				test.stand(f)
 			}
-			state := PDState(c, append([]StateModifier{Stores(3)}, test.members...)...)
-			c.Spec.PD.Replicas = test.want
-			v := f.Observe(c, state)
-			begun, begin := operation("FinishPDChange").Decide(v), nextChange(v)
+			state := PDState(cc, append([]StateModifier{Stores(3)}, test.members...)...)
+			cc.Spec.PD.Replicas = test.want
+			c := f.Observe(cc, state)
+			begun, begin := operation("FinishPDChange").Decide(c), nextChange(c)
 			if test.target == "" {
 				assert.Nil(t, begun)
 				assert.Nil(t, begin)
@@ -150,43 +150,43 @@ func TestDecideChange(t *testing.T) {
 
 // Nothing changes as long as not enough is known.
 func TestNoChangeWhileUnknown(t *testing.T) {
-	c := clusterWithPDs(3)
+	cc := clusterWithPDs(3)
 	more := clusterWithPDs(5)
 	more.Status.Bootstrapped = false
 	tests := map[string]*observed.Cluster{
-		"a new cluster":       Settled(c).Observe(more, PDState(c, Stores(3))),
-		"without a set":       NewFakeDependencies().Observe(clusterWithPDs(5), PDState(c, Stores(3))),
-		"PD never answered":   Settled(c).Observe(clusterWithPDs(5), nil),
-		"PD names no members": Settled(c).Observe(clusterWithPDs(5), PDState(c, Stores(3), listMembers(nil))),
+		"a new cluster":       Settled(cc).Observe(more, PDState(cc, Stores(3))),
+		"without a set":       NewFakeDependencies().Observe(clusterWithPDs(5), PDState(cc, Stores(3))),
+		"PD never answered":   Settled(cc).Observe(clusterWithPDs(5), nil),
+		"PD names no members": Settled(cc).Observe(clusterWithPDs(5), PDState(cc, Stores(3), listMembers(nil))),
 	}
-	for name, v := range tests {
+	for name, c := range tests {
 		t.Run(name, func(t *testing.T) {
-			assert.Nil(t, nextChange(v))
+			assert.Nil(t, nextChange(c))
 		})
 	}
 }
 
 // nextChange returns the next step of a change of PD's membership, begun or not.
-func nextChange(v *observed.Cluster) *manager.Step {
-	_, step := nextChangeOperation(v)
+func nextChange(c *observed.Cluster) *manager.Step {
+	_, step := nextChangeOperation(c)
 	return step
 }
 
 // nextChangeOperation returns the operation whose turn it is, with its next step, or nil.
-func nextChangeOperation(v *observed.Cluster) (*manager.Operation, *manager.Step) {
+func nextChangeOperation(c *observed.Cluster) (*manager.Operation, *manager.Step) {
 	for _, name := range []string{"FinishPDChange", "AddPD", "RemovePD"} {
-		if o := operation(name); o.Decide(v) != nil {
-			return o, o.Decide(v)
+		if o := operation(name); o.Decide(c) != nil {
+			return o, o.Decide(c)
 		}
 	}
 	return nil, nil
 }
 
 // act carries out a step of nextChange.
-func (s *changeFixture) act(t *testing.T, v *observed.Cluster, step *manager.Step) error {
+func (s *changeFixture) act(t *testing.T, c *observed.Cluster, step *manager.Step) error {
 	t.Helper()
-	o, _ := nextChangeOperation(v)
-	return o.Act(t.Context(), s.deps, v, step)
+	o, _ := nextChangeOperation(c)
+	return o.Act(t.Context(), s.deps, c, step)
 }
 
 // changeFixture is a fixture with a PD in the state that a test of a membership change needs.
@@ -214,13 +214,13 @@ func (s *changeFixture) pdState(t *testing.T, c *v1alpha1.CellCluster) *pdstate.
 }
 
 // runStep carries out the next step of a change and returns it.
-func (s *changeFixture) runStep(t *testing.T, c *v1alpha1.CellCluster) *manager.Step {
+func (s *changeFixture) runStep(t *testing.T, cc *v1alpha1.CellCluster) *manager.Step {
 	t.Helper()
 	s.Reset()
-	v := s.Observe(c, s.pdState(t, c))
-	step := nextChange(v)
+	c := s.Observe(cc, s.pdState(t, cc))
+	step := nextChange(c)
 	if step != nil && step.Action != "" {
-		require.NoError(t, s.act(t, v, step))
+		require.NoError(t, s.act(t, c, step))
 	}
 	return step
 }
@@ -316,24 +316,24 @@ func TestRemovedDataNeverJoins(t *testing.T) {
 func TestStaleClaimRemovesNoMember(t *testing.T) {
 	for name, uid := range map[string]types.UID{"it is gone": "new", "it is still there": "old"} {
 		t.Run(name, func(t *testing.T) {
-			c := clusterWithPDs(3)
-			s := newChangeFixture(t, c, 3)
+			cc := clusterWithPDs(3)
+			s := newChangeFixture(t, cc, 3)
 			recorded := &desired.PDReplacement{Pod: "demo-pd-1", Claim: "old"}
-			for _, m := range s.pdState(t, c).Members {
+			for _, m := range s.pdState(t, cc).Members {
 				if m.Name == recorded.Pod {
 					recorded.Member = m.ID
 				}
 			}
 			s.pd.StopMember(recorded.Pod)
-			s.FakeDependencies = replacementFakes(t, c, recorded, longNotReady, nil, withUID("new"), nil)
+			s.FakeDependencies = replacementFakes(t, cc, recorded, longNotReady, nil, withUID("new"), nil)
 			s.deps.Controls = s.Controls
-			v := s.Observe(c, s.pdState(t, c))
-			step := operation("ReplacePD").Decide(v)
+			c := s.Observe(cc, s.pdState(t, cc))
+			step := operation("ReplacePD").Decide(c)
 			require.NotNil(t, step)
 			require.Equal(t, manager.Action("RemoveMember"), step.Action, step.Message)
-			s.Add(Claim(c, naming.PD, 1, withUID(uid)))
-			require.NoError(t, operation("ReplacePD").Act(t.Context(), s.deps, v, step))
-			assert.Len(t, s.pdState(t, c).Members, map[types.UID]int{"new": 2, "old": 3}[uid])
+			s.Add(Claim(cc, naming.PD, 1, withUID(uid)))
+			require.NoError(t, operation("ReplacePD").Act(t.Context(), s.deps, c, step))
+			assert.Len(t, s.pdState(t, cc).Members, map[types.UID]int{"new": 2, "old": 3}[uid])
 		})
 	}
 }
@@ -356,15 +356,15 @@ func TestChangeRefreshesPD(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			c := clusterWithPDs(test.have)
-			s := newChangeFixture(t, c, 3)
-			c.Spec.PD.Replicas = test.want
-			v := s.Observe(c, s.pdState(t, c))
-			step := nextChange(v)
+			cc := clusterWithPDs(test.have)
+			s := newChangeFixture(t, cc, 3)
+			cc.Spec.PD.Replicas = test.want
+			c := s.Observe(cc, s.pdState(t, cc))
+			step := nextChange(c)
 			require.NotEmpty(t, step.Action)
 			s.Reset()
 			test.change(t, s)
-			err := s.act(t, v, step)
+			err := s.act(t, c, step)
 			if test.err == "" {
 				assert.NoError(t, err)
 				assert.NotEmpty(t, s.requeues, "the cluster is requeued")

@@ -119,7 +119,7 @@ func TestDecideUpgrade(t *testing.T) {
 
 // A PD restarts only if PD still confirms what was decided.
 func TestRunUpgrade(t *testing.T) {
-	c := Cluster("demo", Bootstrapped)
+	cc := Cluster("demo", Bootstrapped)
 	tests := map[string]struct {
 		change func(t *testing.T, r *fixture)
 		writes []string
@@ -141,18 +141,18 @@ func TestRunUpgrade(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			r := newFixture(withOutdatedPDs(c, 2))
-			AddStores(t, r.pd, c, 3)
+			r := newFixture(withOutdatedPDs(cc, 2))
+			AddStores(t, r.pd, cc, 3)
 			factory := PDFactory(r.pd)
 			u, deps := operation("UpgradePD"), depsWith(r.FakeDependencies, func(*observed.Cluster) pdapi.Client { return factory(r.pd.Endpoints()) })
-			v := r.Observe(c, PDState(c, Stores(3), ledByPD(1)))
-			step := u.Decide(v)
+			c := r.Observe(cc, PDState(cc, Stores(3), ledByPD(1)))
+			step := u.Decide(c)
 			require.Equal(t, manager.Action("Restart"), step.Action)
 			r.Reset()
 			require.NoError(t, r.pd.Elect("demo-pd-1"))
 			r.pd.TickUntilStable()
 			test.change(t, r)
-			err := u.Act(t.Context(), deps, v, step)
+			err := u.Act(t.Context(), deps, c, step)
 			if test.err == "" {
 				assert.NoError(t, err)
 			} else {

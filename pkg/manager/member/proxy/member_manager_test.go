@@ -190,15 +190,15 @@ func TestHeldUpdates(t *testing.T) {
 
 // A new launcher alone does not restart the proxies.
 func TestNewLauncherRestartsNothing(t *testing.T) {
-	c := Cluster("demo", Bootstrapped)
-	f := Settled(c)
-	v := f.Observe(c, PDState(c, Stores(3)))
-	v.LauncherImage = "launcher:new"
-	_, err := proxy.NewMemberManager(f.Controls).Sync(t.Context(), v)
+	cc := Cluster("demo", Bootstrapped)
+	f := Settled(cc)
+	c := f.Observe(cc, PDState(cc, Stores(3)))
+	c.LauncherImage = "launcher:new"
+	_, err := proxy.NewMemberManager(f.Controls).Sync(t.Context(), c)
 	require.NoError(t, err)
 	assert.Empty(t, f.Writes())
-	v.Object.Spec.Proxy.Image = "proxy:2"
-	_, err = proxy.NewMemberManager(f.Controls).Sync(t.Context(), v)
+	c.Object.Spec.Proxy.Image = "proxy:2"
+	_, err = proxy.NewMemberManager(f.Controls).Sync(t.Context(), c)
 	require.NoError(t, err)
 	assert.Equal(t, []string{"apply Deployment demo-proxy"}, f.Writes())
 	assert.Equal(t, "launcher:new", desired.LauncherImage(&f.Deployments.Get("ns", "demo-proxy").Spec.Template))

@@ -52,18 +52,18 @@ func TestTombstoneNeedsTwoObservations(t *testing.T) {
 
 // A drain cannot be undone, so it starts only if all stores are healthy at that moment.
 func TestDrainNeedsFullHealth(t *testing.T) {
-	c := clusterWithStores(5)
-	r := newFixture(t, c, Settled(c))
-	c.Spec.Store.Replicas = 4
+	cc := clusterWithStores(5)
+	r := newFixture(t, cc, Settled(cc))
+	cc.Spec.Store.Replicas = 4
 	begin := operation("RemoveStore")
 	r.runStep(begin)
-	v := r.observeNow()
-	step := begin.Decide(v)
+	c := r.observeNow()
+	step := begin.Decide(c)
 	require.Equal(t, manager.Action("EvictLeaders"), step.Action, step.Message)
 	r.pd.StopStore(r.ids[1])
 	for range 30 {
 		r.advance(time.Second)
 	}
-	require.NoError(t, begin.Act(t.Context(), r.deps(), v, step))
+	require.NoError(t, begin.Act(t.Context(), r.deps(), c, step))
 	assert.Equal(t, pdapi.Up, r.storeState(4), "four stores of which three report could take its replicas, but one of them is away")
 }

@@ -67,15 +67,15 @@ func TestClaimAndPodDeletedTogether(t *testing.T) {
 		"it is another":        {func(p *corev1.Pod) { p.UID = "another" }, []string{"delete PersistentVolumeClaim data-demo-store-1"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := clusterWithStores(3)
-			r := newFixture(t, c, Settled(c))
+			cc := clusterWithStores(3)
+			r := newFixture(t, cc, Settled(cc))
 			require.NoError(t, r.pd.MarkTombstone(r.ids[1]))
-			claim := Claim(c, naming.Store, 1)
+			claim := Claim(cc, naming.Store, 1)
 			claimAnnotation(naming.AnnotationReplacing, strconv.FormatUint(r.ids[1], 10))(claim)
 			r.Add(claim)
-			v := r.observeNow()
+			c := r.observeNow()
 			x := operation("RecreateStore")
-			step := x.Decide(v)
+			step := x.Decide(c)
 			require.NotNil(t, step)
 			require.Equal(t, manager.Action("DeleteVolumeClaim"), step.Action, step.Message)
 			if test.change != nil {
@@ -84,7 +84,7 @@ func TestClaimAndPodDeletedTogether(t *testing.T) {
 				r.Add(pod)
 			}
 			r.Reset()
-			require.NoError(t, x.Act(t.Context(), r.deps(), v, step))
+			require.NoError(t, x.Act(t.Context(), r.deps(), c, step))
 			assert.Equal(t, test.want, r.Writes())
 		})
 	}

@@ -98,8 +98,8 @@ func TestTwoNodesAreDrained(t *testing.T) {
 
 // A store is not stopped while PD moves a leader, since the leader may be moving to that very store.
 func TestNoRestartDuringTransfer(t *testing.T) {
-	c := clusterWithStores(3)
-	r := newFixture(t, c, withOutdatedStores(c, 1))
+	cc := clusterWithStores(3)
+	r := newFixture(t, cc, withOutdatedStores(cc, 1))
 	u := operation("UpgradeStore")
 	r.runStep(u)
 	for rounds := 0; r.leaderCount(1) > 0; rounds++ {
@@ -107,9 +107,9 @@ func TestNoRestartDuringTransfer(t *testing.T) {
 		r.runStep(u)
 		r.advance(time.Second)
 	}
-	v := r.observeNow()
-	to := v.PDState.Cells[0].Leader.ID
-	require.NoError(t, r.client(v).TransferLeader(t.Context(), v.PDState.Cells[0].ID, to))
+	c := r.observeNow()
+	to := c.PDState.Cells[0].Leader.ID
+	require.NoError(t, r.client(c).TransferLeader(t.Context(), c.PDState.Cells[0].ID, to))
 	r.runStep(u)
 	assert.Empty(t, r.Writes(), "the one transfer that PD allows at a time is another's")
 	assert.Equal(t, []time.Duration{200 * time.Millisecond}, r.requeues)
@@ -133,23 +133,23 @@ func (m balancingClient) TransferLeader(ctx context.Context, cell, peer uint64) 
 func TestLeaderReturnsBeforeRestart(t *testing.T) {
 	for name, o := range map[string]*manager.Operation{"upgrade": operation("UpgradeStore"), "drain of a node": operation("EvictStore")} {
 		t.Run(name, func(t *testing.T) {
-			c := clusterWithStores(3)
-			f := Settled(c)
+			cc := clusterWithStores(3)
+			f := Settled(cc)
 			if name == "upgrade" {
-				f = withOutdatedStores(c, 1)
+				f = withOutdatedStores(cc, 1)
 			}
-			r := newFixture(t, c, f)
+			r := newFixture(t, cc, f)
 			if name == "drain of a node" {
 				node := Node("node-1")
 				node.Spec.Unschedulable = true
 				r.Add(node)
 			}
 			meddles, client := false, r.client
-			r.client = func(v *observed.Cluster) pdapi.Client {
+			r.client = func(c *observed.Cluster) pdapi.Client {
 				if meddles {
-					return balancingClient{client(v), r.pd}
+					return balancingClient{client(c), r.pd}
 				}
-				return client(v)
+				return client(c)
 			}
 			r.runStep(o) // marks
 			for rounds := 0; r.leaderCount(1) > 0; rounds++ {

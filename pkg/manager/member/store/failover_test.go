@@ -209,21 +209,21 @@ func TestDecideReplacement(t *testing.T) {
 		"Down by hand, with too few":  {have: 3, state: []StateModifier{down}, begun: true, do: "MarkVolume", spare: true, message: "marking its volume for replacement"},
 		"Down for a removal":          {have: 4, state: []StateModifier{SetStore(4, InState(pdapi.Down))}},
 		"Down, the last, and wanted": {have: 4, state: []StateModifier{SetStore(4, InState(pdapi.Down))}, begun: true, do: "MarkVolume", message: "replacing store 4 in pod demo-store-3",
-			spec: func(c *v1alpha1.CellCluster) { c.Spec.Store.Replicas = 4 }},
+			spec: func(cc *v1alpha1.CellCluster) { cc.Spec.Store.Replicas = 4 }},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			c := Cluster("demo", Bootstrapped, storeReplicas(test.have))
-			f := Settled(c)
-			f.Add(Claim(c, naming.Store, 1, test.claim...))
-			state := PDState(c, append([]StateModifier{Stores(test.have)}, test.state...)...)
-			c.Spec.Store.Replicas = 3
+			cc := Cluster("demo", Bootstrapped, storeReplicas(test.have))
+			f := Settled(cc)
+			f.Add(Claim(cc, naming.Store, 1, test.claim...))
+			state := PDState(cc, append([]StateModifier{Stores(test.have)}, test.state...)...)
+			cc.Spec.Store.Replicas = 3
 			if test.spec != nil {
-				test.spec(c)
+				test.spec(cc)
 			}
-			v := f.Observe(c, state)
-			assert.Equal(t, test.spare, store.SpareReason(v) != "")
-			begin, begun := decide("ReplaceStore", v), decide("FinishStoreReplacement", v)
+			c := f.Observe(cc, state)
+			assert.Equal(t, test.spare, store.SpareReason(c) != "")
+			begin, begun := decide("ReplaceStore", c), decide("FinishStoreReplacement", c)
 			step := begin
 			if test.begun {
 				step = begun
@@ -312,8 +312,8 @@ func TestDecideNodeDrain(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			c := Cluster("demo", Bootstrapped)
-			f := Settled(c)
+			cc := Cluster("demo", Bootstrapped)
+			f := Settled(cc)
 			n := Node("node-1")
 			if test.node != nil {
 				test.node(n)
@@ -323,17 +323,17 @@ func TestDecideNodeDrain(t *testing.T) {
 			if test.open {
 				labelled = open
 			}
-			f.Add(Pod(c, naming.Store, 0, Ready, labelled), Pod(c, naming.Store, 1, append([]PodModifier{Ready, labelled}, test.pod...)...),
-				Pod(c, naming.Store, 2, append([]PodModifier{Ready, labelled}, test.other...)...))
+			f.Add(Pod(cc, naming.Store, 0, Ready, labelled), Pod(cc, naming.Store, 1, append([]PodModifier{Ready, labelled}, test.pod...)...),
+				Pod(cc, naming.Store, 2, append([]PodModifier{Ready, labelled}, test.other...)...))
 			if test.want > 0 {
-				c.Spec.Store.Replicas = test.want
+				cc.Spec.Store.Replicas = test.want
 			}
-			start, err := desired.StartConfigMap(c, startplan.Membership{State: startplan.ClusterExisting, Members: []startplan.PDMember{desired.PDMember(c, 0)}}, test.noted)
+			start, err := desired.StartConfigMap(cc, startplan.Membership{State: startplan.ClusterExisting, Members: []startplan.PDMember{desired.PDMember(cc, 0)}}, test.noted)
 			require.NoError(t, err)
 			f.Add(start)
-			v := f.Observe(c, PDState(c, append([]StateModifier{Stores(3)}, test.state...)...))
-			v.DrainTaints = []string{"example.com/maintenance"}
-			step := decide("RevokeEviction EvictStore", v)
+			c := f.Observe(cc, PDState(cc, append([]StateModifier{Stores(3)}, test.state...)...))
+			c.DrainTaints = []string{"example.com/maintenance"}
+			step := decide("RevokeEviction EvictStore", c)
 			if test.message == "" {
 				assert.Nil(t, step)
 				return
@@ -348,14 +348,14 @@ func TestDecideNodeDrain(t *testing.T) {
 }
 
 func TestIsDrainedWithoutReport(t *testing.T) {
-	c := Cluster("demo", Bootstrapped, storeReplicas(4))
-	v := func(m ...StateModifier) *observed.Cluster {
-		return Settled(c).Observe(c, PDState(c, append([]StateModifier{Stores(4)}, m...)...))
+	cc := Cluster("demo", Bootstrapped, storeReplicas(4))
+	c := func(m ...StateModifier) *observed.Cluster {
+		return Settled(cc).Observe(cc, PDState(cc, append([]StateModifier{Stores(4)}, m...)...))
 	}
-	dead := v(notReportingFor(2, time.Hour), removedFromCells(2, 4))
+	dead := c(notReportingFor(2, time.Hour), removedFromCells(2, 4))
 	assert.True(t, store.IsDrainedWithoutReport(dead, dead.Store.Member(1)))
 	dead.Store.Member(1).ListedCells = dead.PDState.Cells[:1]
 	assert.False(t, store.IsDrainedWithoutReport(dead, dead.Store.Member(1)), "PD lists a cell for it")
-	alive := v(removedFromCells(2, 4))
+	alive := c(removedFromCells(2, 4))
 	assert.False(t, store.IsDrainedWithoutReport(alive, alive.Store.Member(1)), "a store that reports is drained, not treated as lost")
 }

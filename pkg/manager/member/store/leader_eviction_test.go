@@ -132,11 +132,11 @@ func FuzzChooseTransfers(f *testing.F) {
 }
 
 func TestIsDrained(t *testing.T) {
-	c := clusterWithStores(4)
+	cc := clusterWithStores(4)
 	empty := func(s *pdapi.Store) { s.State, s.CellCount, s.LeaderCount = pdapi.Down, 0, 0 }
 	// The last of the four stores has no cell.
 	base := func(modify ...StateModifier) *pdstate.Snapshot {
-		return PDState(c, append([]StateModifier{Stores(4), SetStore(4, empty)}, modify...)...)
+		return PDState(cc, append([]StateModifier{Stores(4), SetStore(4, empty)}, modify...)...)
 	}
 	changeCell := func(change func(*pdapi.Cell)) *pdstate.Snapshot {
 		s := base()
@@ -172,9 +172,9 @@ func TestIsDrained(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			v := Settled(c).Observe(c, test.state)
-			v.Store.Member(3).ListedCells = test.cells
-			assert.Equal(t, test.want, store.IsDrained(v, v.Store.Member(3)))
+			c := Settled(cc).Observe(cc, test.state)
+			c.Store.Member(3).ListedCells = test.cells
+			assert.Equal(t, test.want, store.IsDrained(c, c.Store.Member(3)))
 		})
 	}
 }

@@ -99,25 +99,25 @@ func TestDecideRemoval(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			c := cluster(4)
-			f := Settled(c)
+			cc := cluster(4)
+			f := Settled(cc)
 			if test.retired {
-				claim := Claim(c, naming.Store, 3, Retired)
+				claim := Claim(cc, naming.Store, 3, Retired)
 				if test.marked {
 					claimAnnotation(naming.AnnotationReplacing, "4")(claim)
 				}
 				f.Add(claim)
 			}
 			if test.pod != nil {
-				f.Add(Pod(c, naming.Store, 3, test.pod))
+				f.Add(Pod(cc, naming.Store, 3, test.pod))
 			}
-			state := PDState(c, append([]StateModifier{Stores(4)}, test.state...)...)
-			c.Spec.Store.Replicas = test.want
+			state := PDState(cc, append([]StateModifier{Stores(4)}, test.state...)...)
+			cc.Spec.Store.Replicas = test.want
 			if test.want == 2 {
-				c.Spec.PD.Config.MaxReplicas = new(int32(2))
+				cc.Spec.PD.Config.MaxReplicas = new(int32(2))
 			}
-			v := f.Observe(c, state)
-			begun, step := decide("DrainStoreAgain FinishStoreRemoval", v), decide("RemoveStore", v)
+			c := f.Observe(cc, state)
+			begun, step := decide("DrainStoreAgain FinishStoreRemoval", c), decide("RemoveStore", c)
 			if test.message == "" {
 				assert.Nil(t, begun)
 				assert.Nil(t, step)

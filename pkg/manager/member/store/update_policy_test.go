@@ -49,16 +49,16 @@ func TestWindowClosesDuringUpgrade(t *testing.T) {
 
 // What has begun to leave is told again to do so, whether or not updates are held back.
 func TestHeldUpdatesLetRemovalFinish(t *testing.T) {
-	c := clusterWithStores(4)
-	f := Settled(c)
-	f.Add(Claim(c, naming.Store, 3, Retired))
+	cc := clusterWithStores(4)
+	f := Settled(cc)
+	f.Add(Claim(cc, naming.Store, 3, Retired))
 	modifyPod(f, 3, markedForEviction(f, time.Minute, "remove"))
-	state := PDState(c, Stores(4))
-	c.Spec.Store.Replicas = 3
-	holdUpdates(c)
-	v := f.Observe(c, state)
-	assert.NotNil(t, decide("DrainStoreAgain", v))
-	assert.Nil(t, decide("LetLeadersReturn", v))
+	state := PDState(cc, Stores(4))
+	cc.Spec.Store.Replicas = 3
+	holdUpdates(cc)
+	c := f.Observe(cc, state)
+	assert.NotNil(t, decide("DrainStoreAgain", c))
+	assert.Nil(t, decide("LetLeadersReturn", c))
 }
 
 // Only stores that an approval would remove are listed.

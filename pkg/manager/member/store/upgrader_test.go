@@ -151,9 +151,9 @@ func operation(name string) *manager.Operation {
 }
 
 // decide returns the step of the first of several operations that has one.
-func decide(names string, v *observed.Cluster) *manager.Step {
+func decide(names string, c *observed.Cluster) *manager.Step {
 	for name := range strings.FieldsSeq(names) {
-		if s := operation(name).Decide(v); s != nil {
+		if s := operation(name).Decide(c); s != nil {
 			return s
 		}
 	}
@@ -169,11 +169,11 @@ func (r *fixture) advance(d time.Duration) {
 // observeNow returns what a sync would see now, with a fresh answer from PD.
 func (r *fixture) observeNow() *observed.Cluster {
 	r.t.Helper()
-	v := r.Observe(r.c, nil)
-	v.Now = r.now
+	c := r.Observe(r.c, nil)
+	c.Now = r.now
 	last := PDState(r.c)
-	v.SetPDState(pdstate.Fetch(r.t.Context(), r.client(v), last, v.HeartbeatLimit(), r.now))
-	return v
+	c.SetPDState(pdstate.Fetch(r.t.Context(), r.client(c), last, c.HeartbeatLimit(), r.now))
+	return c
 }
 
 // runStep runs the next step of an operation and returns it.
@@ -181,10 +181,10 @@ func (r *fixture) runStep(o *manager.Operation) *manager.Step {
 	r.t.Helper()
 	r.Reset()
 	r.requeues = nil
-	v := r.observeNow()
-	step := o.Decide(v)
+	c := r.observeNow()
+	step := o.Decide(c)
 	if step != nil && step.Action != "" {
-		require.NoError(r.t, o.Act(r.t.Context(), r.deps(), v, step))
+		require.NoError(r.t, o.Act(r.t.Context(), r.deps(), c, step))
 	}
 	return step
 }
@@ -247,8 +247,8 @@ func TestUpgradeWithLeaders(t *testing.T) {
 
 // A step runs only if a fresh answer from PD still calls for it.
 func TestUpgradeRefreshesPD(t *testing.T) {
-	c := clusterWithStores(3)
-	proceedOnTimeout(c)
+	cc := clusterWithStores(3)
+	proceedOnTimeout(cc)
 	tests := map[string]func(r *fixture){
 		"a store has died": func(r *fixture) {
 			r.pd.StopStore(r.ids[2])
@@ -261,15 +261,15 @@ func TestUpgradeRefreshesPD(t *testing.T) {
 	}
 	for name, change0 := range tests {
 		t.Run(name, func(t *testing.T) {
-			r := newFixture(t, c, withOutdatedStores(c, 0))
+			r := newFixture(t, cc, withOutdatedStores(cc, 0))
 			modifyPod(r.FakeDependencies, 0, markedForEviction(r.FakeDependencies, time.Hour, ""))
 			u := operation("UpgradeStore")
-			v := r.observeNow()
-			step := u.Decide(v)
+			c := r.observeNow()
+			step := u.Decide(c)
 			require.Equal(t, manager.Action("Restart"), step.Action)
 			r.Reset()
 			change0(r)
-			require.NoError(t, u.Act(t.Context(), r.deps(), v, step))
+			require.NoError(t, u.Act(t.Context(), r.deps(), c, step))
 			assert.Empty(t, r.Writes())
 			assert.Empty(t, r.Events.All())
 			assert.NotEmpty(t, r.requeues)
