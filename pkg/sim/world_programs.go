@@ -81,7 +81,7 @@ func (w *World) configurePD(c *pdsim.Config) {
 	}
 }
 
-// electionTime is how long PD has no leader after one has stopped.
+// electionTime is how long PD has no leader after one has stopped. Measured on Elasticell: 6 to 7.5 s.
 const electionTime = 7 * time.Second
 
 // electLeader elects a new PD leader some time after the last one stopped, if there is a quorum.

@@ -83,7 +83,7 @@ const (
 	// one replica after another, and needs several heartbeats in between.
 	quietHeartbeats = 5
 	// pdPatience is how long PD may fail to answer before the stores stop without its word. An election or a restart of PD
-	// takes less.
+	// takes less: on Elasticell, an election was measured at 6 to 7.5 s.
 	pdPatience = time.Minute
 	// recheckDelay is the requeue delay while PD is asked for copies.
 	recheckDelay = time.Second

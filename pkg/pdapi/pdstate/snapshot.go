@@ -10,8 +10,8 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
 )
 
-// DefaultHeartbeatLimit is the age beyond which a store's heartbeat is stale: three heartbeats of 5 s, and
-// some slack.
+// DefaultHeartbeatLimit is the age beyond which a store's heartbeat is stale: three heartbeats at the
+// default of spec.store.config.storeHeartbeatInterval, and some slack.
 const DefaultHeartbeatLimit = 20 * time.Second
 
 // DefaultMaxAge is the age beyond which an answer of PD no longer counts: two polls of an idle cluster, and

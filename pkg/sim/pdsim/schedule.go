@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// operatorTimeout is the time after which PD drops an operator.
+// operatorTimeout is the time after which PD drops an operator (maxOperatorWaitTime in Elasticell's pkg/pdserver).
 const operatorTimeout = 5 * time.Minute
 
 type peer struct {
