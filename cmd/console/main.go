@@ -43,7 +43,8 @@ type options struct {
 func (o *options) addFlags(f *flag.FlagSet) {
 	f.StringVar(&o.kubeconfig, "kubeconfig", "", "kubeconfig file; empty uses the pod's service account")
 	f.StringVar(&o.namespaces, "namespaces", "", "namespaces to show, separated by commas; empty means all")
-	f.BoolVar(&o.clusterResources, "cluster-resources", true, "read nodes, volumes and storage classes; set it as for the operator")
+	f.BoolVar(&o.clusterResources, "cluster-resources", true,
+		"read nodes, volumes and storage classes; set it as for the operator")
 	f.BoolVar(&o.allowChanges, "allow-changes", false, "let users change clusters with their own token and permissions")
 	f.StringVar(&o.addr, "addr", "127.0.0.1:8080", "address of the page; whoever reaches it sees all clusters")
 	f.StringVar(&o.httpAddr, "http-addr", ":8081", "address of /healthz, /readyz and /metrics")

@@ -46,15 +46,19 @@ func run(ctx context.Context, o options) error {
 	}
 	s, err := console.New(console.Options{
 		Kube: kube, Cells: cells, PD: connect, As: as,
-		Namespaces: app.SplitList(o.namespaces), ClusterResources: o.clusterResources, OperatorNamespace: app.OwnNamespace(),
+		Namespaces: app.SplitList(o.namespaces), ClusterResources: o.clusterResources,
+		OperatorNamespace: app.OwnNamespace(),
 	})
 	if err != nil {
 		return err
 	}
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	registry.MustRegister(collectors.NewGoCollector(),
+		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	ctx, cancel := context.WithCancelCause(ctx)
-	running := app.ServeAll(ctx, cancel, map[string]http.Handler{o.addr: s.Handler(ctx), o.httpAddr: app.HealthHandler(s.Ready, registry)})
+	running := app.ServeAll(ctx, cancel, map[string]http.Handler{
+		o.addr: s.Handler(ctx), o.httpAddr: app.HealthHandler(s.Ready, registry),
+	})
 	defer func() {
 		cancel(nil)
 		running.Wait()

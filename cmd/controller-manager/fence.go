@@ -78,14 +78,16 @@ type fencedTransport struct {
 
 // RoundTrip implements http.RoundTripper.
 func (t *fencedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	if r.Method == http.MethodGet || r.Method == http.MethodHead || strings.Contains(r.URL.Path, "/apis/coordination.k8s.io/") {
+	if r.Method == http.MethodGet || r.Method == http.MethodHead ||
+		strings.Contains(r.URL.Path, "/apis/coordination.k8s.io/") {
 		return t.next.RoundTrip(r)
 	}
 	if err := t.fence.check(); err != nil {
 		if r.Body != nil {
 			_ = r.Body.Close()
 		}
-		return nil, fmt.Errorf("%s %s is not sent, since the lease has expired and another operator may be active: %w", r.Method, r.URL.Path, err)
+		return nil, fmt.Errorf("%s %s is not sent, since the lease has expired and another operator may be active: %w",
+			r.Method, r.URL.Path, err)
 	}
 	return t.next.RoundTrip(r)
 }

@@ -29,12 +29,25 @@ func TestFence(t *testing.T) {
 		method, path string
 		sent         bool
 	}{
-		"no lease is used":      {nil, http.MethodDelete, "/api/v1/namespaces/cell/pods/demo-store-1", true},
-		"the lease holds":       {func() error { return nil }, http.MethodDelete, "/api/v1/namespaces/cell/pods/demo-store-1", true},
-		"a write after it":      {func() error { return expired }, http.MethodDelete, "/api/v1/namespaces/cell/pods/demo-store-1", false},
-		"a call of PD after it": {func() error { return expired }, http.MethodDelete, "/pd/api/v1/stores/4", false},
-		"a read after it":       {func() error { return expired }, http.MethodGet, "/api/v1/pods", true},
-		"the lease itself":      {func() error { return expired }, http.MethodPut, "/apis/coordination.k8s.io/v1/namespaces/cell-admin/leases/cell-operator", true},
+		"no lease is used": {method: http.MethodDelete, path: "/api/v1/namespaces/cell/pods/demo-store-1", sent: true},
+		"the lease holds": {
+			check: func() error { return nil }, method: http.MethodDelete,
+			path: "/api/v1/namespaces/cell/pods/demo-store-1", sent: true,
+		},
+		"a write after it": {
+			check: func() error { return expired }, method: http.MethodDelete,
+			path: "/api/v1/namespaces/cell/pods/demo-store-1",
+		},
+		"a call of PD after it": {
+			check: func() error { return expired }, method: http.MethodDelete, path: "/pd/api/v1/stores/4",
+		},
+		"a read after it": {
+			check: func() error { return expired }, method: http.MethodGet, path: "/api/v1/pods", sent: true,
+		},
+		"the lease itself": {
+			check: func() error { return expired }, method: http.MethodPut,
+			path: "/apis/coordination.k8s.io/v1/namespaces/cell-admin/leases/cell-operator", sent: true,
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

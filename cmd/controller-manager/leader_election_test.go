@@ -55,7 +55,8 @@ func TestFenceAfterLeaseLoss(t *testing.T) {
 		kube.PrependReactor("update", "leases", func(a clienttesting.Action) (bool, runtime.Object, error) {
 			lease := a.(clienttesting.UpdateAction).GetObject().(*coordinationv1.Lease)
 			if taken.Load() && *lease.Spec.HolderIdentity != "another" {
-				return true, nil, apierrors.NewConflict(coordinationv1.Resource("leases"), lease.Name, errors.New("it has been modified"))
+				return true, nil, apierrors.NewConflict(coordinationv1.Resource("leases"), lease.Name,
+					errors.New("it has been modified"))
 			}
 			return false, nil, nil
 		})
@@ -85,10 +86,14 @@ func TestRunWhileLeadingEnds(t *testing.T) {
 		want  string
 		limit time.Duration // after the stop, or after the last renewal
 	}{
-		"asked to":            {limit: time.Second},
-		"asked to, hanging":   {hang: true, want: "have not ended 20s after the stop", limit: shutdownTimeout + time.Second},
-		"lost lease":          {lose: true, want: "lost the lease", limit: 12 * time.Second},
-		"lost lease, hanging": {lose: true, hang: true, want: "the lease was lost", limit: 12*time.Second + shutdownTimeout},
+		"asked to": {limit: time.Second},
+		"asked to, hanging": {
+			hang: true, want: "have not ended 20s after the stop", limit: shutdownTimeout + time.Second,
+		},
+		"lost lease": {lose: true, want: "lost the lease", limit: 12 * time.Second},
+		"lost lease, hanging": {
+			lose: true, hang: true, want: "the lease was lost", limit: 12*time.Second + shutdownTimeout,
+		},
 	}
 	for name, c := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -125,7 +130,8 @@ func TestRunWhileLeadingEnds(t *testing.T) {
 				err := <-ended
 				if c.want == "" {
 					require.NoError(t, err)
-					lease, err := kube.CoordinationV1().Leases("ns").Get(t.Context(), "cell-controller-manager", metav1.GetOptions{})
+					lease, err := kube.CoordinationV1().Leases("ns").Get(t.Context(),
+						"cell-controller-manager", metav1.GetOptions{})
 					require.NoError(t, err)
 					assert.Empty(t, *lease.Spec.HolderIdentity, "a standby need not wait")
 					return

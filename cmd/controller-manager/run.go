@@ -110,10 +110,13 @@ func newEventRecorder(kube kubernetes.Interface) (record.EventRecorder, func(), 
 	}
 	// By default an object may record 25 events and then one every 5 minutes. The upgrade of ten members
 	// records more.
-	broadcaster := record.NewBroadcaster(record.WithCorrelatorOptions(record.CorrelatorOptions{BurstSize: 250, QPS: 0.2, MaxEvents: 250}))
+	broadcaster := record.NewBroadcaster(record.WithCorrelatorOptions(record.CorrelatorOptions{
+		BurstSize: 250, QPS: 0.2, MaxEvents: 250,
+	}))
 	broadcaster.StartStructuredLogging(2)
 	broadcaster.StartRecordingToSink(&typedcorev1.EventSinkImpl{Interface: kube.CoreV1().Events("")})
-	return broadcaster.NewRecorder(scheme, corev1.EventSource{Component: naming.FieldManager}), broadcaster.Shutdown, nil
+	return broadcaster.NewRecorder(scheme, corev1.EventSource{Component: naming.FieldManager}),
+		broadcaster.Shutdown, nil
 }
 
 func newPDFactory(m *metrics.Metrics, f *fence) pdapi.Factory {
@@ -128,7 +131,9 @@ func newPDFactory(m *metrics.Metrics, f *fence) pdapi.Factory {
 
 // runWhileLeading runs work while this process holds the lease. Losing the lease is an error: the process
 // exits and is restarted as a standby.
-func runWhileLeading(ctx context.Context, o options, kube kubernetes.Interface, f *fence, work func(context.Context)) error {
+func runWhileLeading(
+	ctx context.Context, o options, kube kubernetes.Interface, f *fence, work func(context.Context),
+) error {
 	namespace, err := leaseNamespace(o)
 	if err != nil {
 		return err
@@ -138,7 +143,8 @@ func runWhileLeading(ctx context.Context, o options, kube kubernetes.Interface, 
 		return fmt.Errorf("get a name for the lease: %w", err)
 	}
 	name = fmt.Sprintf("%s_%d_%d", name, os.Getpid(), time.Now().UnixNano())
-	lease, err := resourcelock.New(resourcelock.LeasesResourceLock, namespace, o.electID, kube.CoreV1(), kube.CoordinationV1(),
+	lease, err := resourcelock.New(resourcelock.LeasesResourceLock, namespace, o.electID, kube.CoreV1(),
+		kube.CoordinationV1(),
 		resourcelock.ResourceLockConfig{Identity: name})
 	if err != nil {
 		return fmt.Errorf("create the lock of the lease: %w", err)
@@ -180,7 +186,8 @@ func runWhileLeading(ctx context.Context, o options, kube kubernetes.Interface, 
 		select {
 		case <-done:
 		case <-time.After(shutdownTimeout):
-			return fmt.Errorf("the running syncs have not ended %v after %s; the process exits anyway, and its log says what hangs", shutdownTimeout, stopReason(lost))
+			return fmt.Errorf("the running syncs have not ended %v after %s; the process exits anyway, "+
+				"and its log says what hangs", shutdownTimeout, stopReason(lost))
 		}
 	}
 	if lost {
@@ -225,5 +232,6 @@ func leaseNamespace(o options) (string, error) {
 	if namespace := cmp.Or(o.electNamespace, app.OwnNamespace()); namespace != "" {
 		return namespace, nil
 	}
-	return "", errors.New("outside of Kubernetes, the lease needs a namespace; set --leader-election-namespace, or --leader-elect=false")
+	return "", errors.New("outside of Kubernetes, the lease needs a namespace; set --leader-election-namespace, " +
+		"or --leader-elect=false")
 }

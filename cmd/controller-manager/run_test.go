@@ -29,9 +29,11 @@ type apiServer struct {
 }
 
 var listKinds = map[string]string{
-	"cellclusters": "deepfabric.com/v1alpha1 CellClusterList", "services": "v1 ServiceList", "configmaps": "v1 ConfigMapList",
-	"pods": "v1 PodList", "persistentvolumeclaims": "v1 PersistentVolumeClaimList", "statefulsets": "apps/v1 StatefulSetList",
-	"deployments": "apps/v1 DeploymentList", "poddisruptionbudgets": "policy/v1 PodDisruptionBudgetList",
+	"cellclusters": "deepfabric.com/v1alpha1 CellClusterList", "services": "v1 ServiceList",
+	"configmaps": "v1 ConfigMapList",
+	"pods":       "v1 PodList", "persistentvolumeclaims": "v1 PersistentVolumeClaimList",
+	"statefulsets": "apps/v1 StatefulSetList",
+	"deployments":  "apps/v1 DeploymentList", "poddisruptionbudgets": "policy/v1 PodDisruptionBudgetList",
 	"horizontalpodautoscalers": "autoscaling/v2 HorizontalPodAutoscalerList",
 	"networkpolicies":          "networking.k8s.io/v1 NetworkPolicyList",
 }
@@ -87,7 +89,8 @@ func TestRunEndsWithoutTheLease(t *testing.T) {
 	defer server.CloseClientConnections()
 	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
 	require.NoError(t, os.WriteFile(kubeconfig, []byte(`{apiVersion: v1, kind: Config, current-context: x,
-		clusters: [{name: x, cluster: {server: "`+server.URL+`"}}], contexts: [{name: x, context: {cluster: x, user: x}}], users: [{name: x}]}`), 0o600))
+		clusters: [{name: x, cluster: {server: "`+server.URL+
+		`"}}], contexts: [{name: x, context: {cluster: x, user: x}}], users: [{name: x}]}`), 0o600))
 	o := optionsWithElection()
 	o.kubeconfig, o.launcherImage, o.clusterResources, o.httpAddr = kubeconfig, "x", false, "127.0.0.1:0"
 	o.leaseDuration, o.renewDeadline, o.retryPeriod = 3*time.Second, time.Second, 100*time.Millisecond

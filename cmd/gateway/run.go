@@ -37,7 +37,8 @@ func run(stopped context.Context, o options) error {
 		}
 	}
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	registry.MustRegister(collectors.NewGoCollector(),
+		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	g := gateway.New(o.config, registry)
 
 	serving := 0
@@ -57,11 +58,15 @@ func run(stopped context.Context, o options) error {
 		if o.clientCA != "" {
 			files = append(files, o.clientCA)
 		}
-		err := o.awaitFiles(stopped, func() error { return gateway.WatchFiles(ctx, o.config.Log, certificates.Replace, files...) })
+		err := o.awaitFiles(stopped, func() error {
+			return gateway.WatchFiles(ctx, o.config.Log, certificates.Replace, files...)
+		})
 		if err != nil {
 			return fmt.Errorf("read the files of TLS: %w", err)
 		}
-		if err := serve(o.listenTLS, func(l net.Listener) error { return g.Serve(ctx, l, certificates.TLSConfig()) }); err != nil {
+		if err := serve(o.listenTLS, func(l net.Listener) error {
+			return g.Serve(ctx, l, certificates.TLSConfig())
+		}); err != nil {
 			return err
 		}
 	}
@@ -85,7 +90,8 @@ func run(stopped context.Context, o options) error {
 		defer server.Close()
 		go func() { _ = server.Serve(listener) }()
 	}
-	o.config.Log.Info("The gateway serves", "listen", o.listen, "tls-listen", o.listenTLS, "upstream", o.config.Upstream)
+	o.config.Log.Info("The gateway serves", "listen", o.listen, "tls-listen", o.listenTLS,
+		"upstream", o.config.Upstream)
 	var failed error
 	for range serving {
 		if err := <-ended; err != nil {
@@ -109,7 +115,8 @@ func (o *options) awaitFiles(ctx context.Context, load func() error) error {
 			return nil
 		}
 		if reported, _ := os.ReadFile(o.lastError); string(reported) != err.Error() {
-			_ = os.WriteFile(o.lastError, []byte(err.Error()), 0o600) // without the file, each start reports the error again
+			// Without the file, each start reports the error again.
+			_ = os.WriteFile(o.lastError, []byte(err.Error()), 0o600)
 			return err
 		}
 		if !waits {

@@ -24,7 +24,8 @@ import (
 // The operator shows this error in the status of the cluster.
 func TestMissingSecretIsNamed(t *testing.T) {
 	o := options{config: gateway.DefaultConfig(), users: "/secrets/users/demo-users/users.acl"}
-	assert.EqualError(t, run(t.Context(), o), "read --users: there is no Secret demo-users with the key users.acl; create it")
+	assert.EqualError(t, run(t.Context(), o),
+		"read --users: there is no Secret demo-users with the key users.acl; create it")
 	o.users = "/nonexistent/users.acl"
 	assert.ErrorContains(t, run(t.Context(), o), "open /nonexistent/users.acl: no such file")
 }
@@ -32,7 +33,10 @@ func TestMissingSecretIsNamed(t *testing.T) {
 // A gateway that has reported a missing file waits for it, so that it serves as soon as the file is there.
 func TestGatewayWaitsForReportedFile(t *testing.T) {
 	dir := t.TempDir()
-	o := options{config: gateway.DefaultConfig(), listen: freeAddress(t), users: dir + "/users.acl", lastError: dir + "/last-error"}
+	o := options{
+		config: gateway.DefaultConfig(), listen: freeAddress(t), users: dir + "/users.acl",
+		lastError: dir + "/last-error",
+	}
 	require.ErrorContains(t, run(t.Context(), o), "users.acl: no such file")
 
 	logs, log := io.Pipe()

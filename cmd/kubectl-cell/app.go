@@ -100,11 +100,13 @@ func (a *app) clusterName(ctx context.Context, args []string) (string, error) {
 	case 1:
 		return all[0].Name, nil
 	}
-	return "", fmt.Errorf("namespace %s has several cell clusters; name one of %s", a.namespace, strings.Join(names(all), ", "))
+	return "", fmt.Errorf("namespace %s has several cell clusters; name one of %s", a.namespace,
+		strings.Join(names(all), ", "))
 }
 
 func (a *app) noClusters() error {
-	return fmt.Errorf("namespace %s has no cell cluster; choose another with -n, or see kubectl cell status -A", a.namespace)
+	return fmt.Errorf("namespace %s has no cell cluster; choose another with -n, or see kubectl cell status -A",
+		a.namespace)
 }
 
 func names(clusters []v1alpha1.CellCluster) []string {

@@ -145,7 +145,8 @@ func (a *app) approve() *cobra.Command {
 }
 
 func (a *app) pause() *cobra.Command {
-	return a.simpleCommand("pause [NAME]", "Stop the operator from making changes, so that you can work on a cluster by hand", cli.Pause)
+	return a.simpleCommand("pause [NAME]",
+		"Stop the operator from making changes, so that you can work on a cluster by hand", cli.Pause)
 }
 
 func (a *app) resume() *cobra.Command {

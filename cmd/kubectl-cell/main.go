@@ -54,7 +54,8 @@ func newRoot(streams genericiooptions.IOStreams) *cobra.Command {
 	a := &app{IOStreams: streams, flags: genericclioptions.NewConfigFlags(true)}
 	a.flags.AddFlags(root.PersistentFlags())
 	root.AddCommand(a.status(), a.explain(), a.plan())
-	root.AddCommand(a.restart(), a.replace(), a.moveLeaders(), a.approve(), a.pause(), a.resume(), a.suspend(), a.wake())
+	root.AddCommand(a.restart(), a.replace(), a.moveLeaders(), a.approve(), a.pause(), a.resume(),
+		a.suspend(), a.wake())
 	root.AddCommand(a.redis(), a.report())
 	return root
 }

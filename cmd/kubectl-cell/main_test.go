@@ -52,7 +52,9 @@ func run(t *testing.T, status int, answer any, input string, args ...string) (st
 }
 
 func clusters(names ...string) *v1alpha1.CellClusterList {
-	l := &v1alpha1.CellClusterList{TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.SchemeGroupVersion.String(), Kind: "CellClusterList"}}
+	l := &v1alpha1.CellClusterList{
+		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.SchemeGroupVersion.String(), Kind: "CellClusterList"},
+	}
 	for _, name := range names {
 		l.Items = append(l.Items, *ct.Cluster(name))
 	}
@@ -69,12 +71,28 @@ func TestErrors(t *testing.T) {
 		args   []string
 		want   string
 	}{
-		{"no rights", http.StatusForbidden, forbidden, []string{"status"}, "you may not list cellclusters in namespace cell; ask for a Role that allows it"},
-		{"no clusters", http.StatusOK, clusters(), []string{"explain"}, "namespace cell has no cell cluster"},
-		{"several clusters", http.StatusOK, clusters("a", "b"), []string{"pause"}, "name one of a, b"},
-		{"unknown member", http.StatusOK, clusters("a"), []string{"replace", "b-store-1"}, "b-store-1 is not a PD or store in namespace cell"},
-		{"unknown component", http.StatusOK, clusters("a"), []string{"restart", "--component=gateway"}, "--component gateway: there are only [pd store proxy]"},
-		{"no CRD", http.StatusNotFound, nil, []string{"status"}, "install the operator first"},
+		{
+			name: "no rights", status: http.StatusForbidden, answer: forbidden, args: []string{"status"},
+			want: "you may not list cellclusters in namespace cell; ask for a Role that allows it",
+		},
+		{
+			name: "no clusters", status: http.StatusOK, answer: clusters(), args: []string{"explain"},
+			want: "namespace cell has no cell cluster",
+		},
+		{
+			name: "several clusters", status: http.StatusOK, answer: clusters("a", "b"), args: []string{"pause"},
+			want: "name one of a, b",
+		},
+		{
+			name: "unknown member", status: http.StatusOK, answer: clusters("a"),
+			args: []string{"replace", "b-store-1"}, want: "b-store-1 is not a PD or store in namespace cell",
+		},
+		{
+			name: "unknown component", status: http.StatusOK, answer: clusters("a"),
+			args: []string{"restart", "--component=gateway"},
+			want: "--component gateway: there are only [pd store proxy]",
+		},
+		{name: "no CRD", status: http.StatusNotFound, args: []string{"status"}, want: "install the operator first"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -88,7 +106,8 @@ func TestErrors(t *testing.T) {
 func TestPlanFromFiles(t *testing.T) {
 	cluster := ct.Cluster("demo", ct.Bootstrapped)
 	c, err := capture.Read(t.Context(), capture.Clients{
-		Kube: kubefake.NewClientset(ct.Settled(cluster).Objects()...), Cells: cellsfake.NewSimpleClientset(cluster), Now: ct.Now,
+		Kube: kubefake.NewClientset(ct.Settled(cluster).Objects()...), Cells: cellsfake.NewSimpleClientset(cluster),
+		Now: ct.Now,
 	}, ct.Namespace, "demo")
 	require.NoError(t, err)
 	c.PD = ct.PDState(cluster, ct.Stores(3))

@@ -22,7 +22,8 @@ func (a *app) plan() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "plan [NAME]",
 		Short: "Show what the operator would do after an edit, and change nothing",
-		Long: "Show every step that the operator would take after an edit of the spec: which pods restart, which data\n" +
+		Long: "Show every step that the operator would take after an edit of the spec: which pods restart, " +
+			"which data\n" +
 			"moves, what each step waits for, and about how long it takes. Nothing is changed.\n" +
 			"Without an edit, this shows what is left to do now.",
 		Example: "  kubectl cell plan demo --set spec.store.replicas=5\n  kubectl cell plan -f demo.yaml\n" +
@@ -31,8 +32,10 @@ func (a *app) plan() *cobra.Command {
 		ValidArgsFunction: a.completeClusters,
 	}
 	c.Flags().StringVarP(&file, "filename", "f", "", "a manifest with the new spec; - for the standard input")
-	c.Flags().StringArrayVar(&assignments, "set", nil, "a field of the spec and its new value, such as spec.store.replicas=5; may be repeated")
-	c.Flags().StringVar(&from, "capture", "", "plan for the cluster in a report or its capture.yaml, without Kubernetes")
+	c.Flags().StringArrayVar(&assignments, "set", nil,
+		"a field of the spec and its new value, such as spec.store.replicas=5; may be repeated")
+	c.Flags().StringVar(&from, "capture", "",
+		"plan for the cluster in a report or its capture.yaml, without Kubernetes")
 	addOutputFlag(c, &format)
 	c.MarkFlagsMutuallyExclusive("filename", "set")
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -50,7 +53,8 @@ func (a *app) plan() *cobra.Command {
 		}
 		p.Notes = cli.OperatorNotes(captured, version)
 		if from != "" {
-			p.Notes = append(p.Notes, "A report lacks some values, so the plan may begin by applying objects that are up to date.")
+			p.Notes = append(p.Notes,
+				"A report lacks some values, so the plan may begin by applying objects that are up to date.")
 		}
 		return a.print(format, p)
 	}
@@ -81,8 +85,11 @@ func (a *app) readEdit(file string, assignments []string) (edit cli.SpecEdit, er
 	return edit, nil
 }
 
-// captureForPlan reads the cluster that is to be edited: from a file, or the one that the manifest or the arguments name.
-func (a *app) captureForPlan(ctx context.Context, from string, edit cli.SpecEdit, args []string) (*capture.Capture, error) {
+// captureForPlan reads the cluster that is to be edited: from a file, or the one that the manifest or the arguments
+// name.
+func (a *app) captureForPlan(
+	ctx context.Context, from string, edit cli.SpecEdit, args []string,
+) (*capture.Capture, error) {
 	if edit.Manifest != nil {
 		args = append(args, edit.Manifest.Name)
 	}

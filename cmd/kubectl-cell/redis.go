@@ -47,7 +47,8 @@ func (a *app) redis() *cobra.Command {
 				return err
 			}
 		}
-		cluster, err := a.Cells.DeepfabricV1alpha1().CellClusters(a.namespace).Get(c.Context(), name, metav1.GetOptions{})
+		cluster, err := a.Cells.DeepfabricV1alpha1().CellClusters(a.namespace).Get(c.Context(),
+			name, metav1.GetOptions{})
 		if err != nil {
 			return capture.ExplainError(err, "get", "cellclusters", a.namespace)
 		}
@@ -77,7 +78,8 @@ func (a *app) askPassword(access *cli.RedisAccess) error {
 		return nil
 	}
 	if !isTerminal(a.In) {
-		return fmt.Errorf("the cluster requires a password that could not be read from its Secret; set %s", passwordVariable)
+		return fmt.Errorf("the cluster requires a password that could not be read from its Secret; set %s",
+			passwordVariable)
 	}
 	fmt.Fprintf(a.ErrOut, "Password of Redis user %q: ", access.User)
 	password, err := term.ReadPassword(int(a.In.(*os.File).Fd()))

@@ -150,7 +150,8 @@ func (a *app) completeMembers(components ...string) cobra.CompletionFunc {
 		if len(args) > 0 || a.connect() != nil {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		selector := fmt.Sprintf("%s=%s,%s in (%s)", naming.LabelName, naming.AppName, naming.LabelComponent, strings.Join(components, ","))
+		selector := fmt.Sprintf("%s=%s,%s in (%s)", naming.LabelName, naming.AppName, naming.LabelComponent,
+			strings.Join(components, ","))
 		found, err := a.Kube.CoreV1().Pods(a.namespace).List(c.Context(), metav1.ListOptions{LabelSelector: selector})
 		if err != nil {
 			return nil, cobra.ShellCompDirectiveNoFileComp

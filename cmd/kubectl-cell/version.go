@@ -16,7 +16,8 @@ var version = cli.DevelopmentVersion
 // findVersion returns the version of this program. `go install` sets no variable, but records the release.
 func findVersion() string {
 	info, ok := debug.ReadBuildInfo()
-	if version != cli.DevelopmentVersion || !ok || info.Main.Version == "" || strings.ContainsAny(info.Main.Version, "-(+") {
+	if version != cli.DevelopmentVersion || !ok || info.Main.Version == "" ||
+		strings.ContainsAny(info.Main.Version, "-(+") {
 		return version // the other versions name a commit
 	}
 	return info.Main.Version

@@ -135,9 +135,13 @@ func storeCommand(t *testing.T, pd, stateDir string, args ...string) *exec.Cmd {
 	})
 	require.NoError(t, err)
 	annotations := filepath.Join(t.TempDir(), "annotations")
-	require.NoError(t, os.WriteFile(annotations, []byte("cell.deepfabric.com/zone=\"z1\"\ncell.deepfabric.com/rack=\"r1\"\n"), 0o600))
+	require.NoError(t,
+		os.WriteFile(annotations, []byte("cell.deepfabric.com/zone=\"z1\"\ncell.deepfabric.com/rack=\"r1\"\n"), 0o600))
 	cmd := exec.Command(buildLauncher(t), "store", "--annotations", annotations)
-	cmd.Env = []string{"POD_NAME=demo-store-0", "POD_NAMESPACE=cell", "POD_IP=127.0.8.2", "NODE_NAME=node-1", "TZ=Asia/Shanghai", startplan.PlanVariable + "=" + plan}
+	cmd.Env = []string{
+		"POD_NAME=demo-store-0", "POD_NAMESPACE=cell", "POD_IP=127.0.8.2", "NODE_NAME=node-1", "TZ=Asia/Shanghai",
+		startplan.PlanVariable + "=" + plan,
+	}
 	cmd.Stderr = os.Stderr
 	return cmd
 }
@@ -147,7 +151,8 @@ func storeCommand(t *testing.T, pd, stateDir string, args ...string) *exec.Cmd {
 func TestBinaryRunsTheProgram(t *testing.T) {
 	stateDir := t.TempDir()
 	cmd := storeCommand(t, startLeadingPD(t), stateDir,
-		"-c", `trap 'exit 7' TERM; echo "$0 $TZ"; while sleep 0.01; do :; done`, "${MEMBER_IP} ${ZONE} ${RACK} $${ZONE}")
+		"-c", `trap 'exit 7' TERM; echo "$0 $TZ"; while sleep 0.01; do :; done`,
+		"${MEMBER_IP} ${ZONE} ${RACK} $${ZONE}")
 	stdout, err := cmd.StdoutPipe()
 	require.NoError(t, err)
 	require.NoError(t, cmd.Start())

@@ -21,9 +21,12 @@ func bootCommand(component naming.Component) func(context.Context, environment, 
 	return func(ctx context.Context, env environment, args []string) error {
 		flags := newFlags(string(component), env)
 		membership := flags.String("join", startplan.MembershipPath, "the membership of PD")
-		annotations := flags.String("annotations", startplan.AnnotationsPath, "the pod's annotations, written by the downward API")
-		locationWait := flags.Duration("location-wait", 10*time.Second, "how long to wait for zone and rack before the remembered ones are used")
-		metrics := flags.String("metrics", "", "[HOST]:PORT to which the program pushes its metrics, and where they are served")
+		annotations := flags.String("annotations", startplan.AnnotationsPath,
+			"the pod's annotations, written by the downward API")
+		locationWait := flags.Duration("location-wait", 10*time.Second,
+			"how long to wait for zone and rack before the remembered ones are used")
+		metrics := flags.String("metrics", "",
+			"[HOST]:PORT to which the program pushes its metrics, and where they are served")
 		rest, err := parseArgs(flags, args)
 		if err != nil {
 			return err
@@ -47,7 +50,8 @@ func bootCommand(component naming.Component) func(context.Context, environment, 
 		}
 		network := launcher.NewLinkNetwork(link)
 		launcher := launcher.Launcher{
-			Pod: pod, Plan: plan, MembershipPath: *membership, AnnotationsPath: *annotations, LocationWait: *locationWait,
+			Pod: pod, Plan: plan, MembershipPath: *membership, AnnotationsPath: *annotations,
+			LocationWait:  *locationWait,
 			RetryInterval: 200 * time.Millisecond, LogInterval: 10 * time.Second,
 			Network: network, WaitStatus: status, RunProgram: env.runProgram, Log: log,
 		}

@@ -95,7 +95,8 @@ func runDrain(ctx context.Context, env environment, args []string) error {
 	address := flags.String("address", ":"+strconv.Itoa(naming.ProxyRedisPort), "[HOST]:PORT that the proxy listens on")
 	grace := flags.Duration("grace", 5*time.Second, "wait at least this long, until no new clients can connect")
 	limit := flags.Duration("max", 25*time.Second, "wait at most this long; keep it below the pod's grace period")
-	log := flags.String("log", "/proc/1/fd/2", "also write the result there: the kubelet shows a hook's output only if the hook fails")
+	log := flags.String("log", "/proc/1/fd/2",
+		"also write the result there: the kubelet shows a hook's output only if the hook fails")
 	rest, err := parseArgs(flags, args)
 	if err != nil {
 		return err

@@ -32,7 +32,8 @@ func TestRunProgram(t *testing.T) {
 		})
 	}
 	err := runProgram(t.Context(), "/nonexistent/cell", []string{"cell"})
-	assert.ErrorContains(t, err, "start /nonexistent/cell: fork/exec /nonexistent/cell: no such file or directory: check that the component's image has this program")
+	assert.ErrorContains(t, err, "start /nonexistent/cell: fork/exec /nonexistent/cell: no such file or directory: "+
+		"check that the component's image has this program")
 }
 
 func TestRunProgramForwardsStop(t *testing.T) {
@@ -40,7 +41,9 @@ func TestRunProgramForwardsStop(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() {
-		done <- runProgram(ctx, "/bin/sh", []string{"sh", "-c", `trap 'exit 5' TERM; : > "$0"; while sleep 0.01; do :; done`, ready})
+		done <- runProgram(ctx, "/bin/sh", []string{
+			"sh", "-c", `trap 'exit 5' TERM; : > "$0"; while sleep 0.01; do :; done`, ready,
+		})
 	}()
 	require.Eventually(t, func() bool {
 		_, err := os.Stat(ready)

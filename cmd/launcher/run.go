@@ -32,13 +32,19 @@ type command struct {
 
 func commands() []command {
 	return []command{
-		{"install", "DEST", "copy this program to DEST, for an init container", runInstall},
-		{"pd", "", "wait for what PD needs at its start, then run it and carry its connections", bootCommand(naming.PD)},
-		{"store", "", "the same for a store", bootCommand(naming.Store)},
-		{"proxy", "", "the same for a proxy", bootCommand(naming.Proxy)},
-		{"probe", "pd|store|proxy|tcp [HOST:PORT]", "exit 0 if the member is healthy, else print the reason and exit 1", runProbe},
-		{"drain", "proxy", "wait until the clients have left, for preStop", runDrain},
-		{"version", "", "print the version", runVersion},
+		{name: "install", args: "DEST", summary: "copy this program to DEST, for an init container", run: runInstall},
+		{
+			name: "pd", summary: "wait for what PD needs at its start, then run it and carry its connections",
+			run: bootCommand(naming.PD),
+		},
+		{name: "store", summary: "the same for a store", run: bootCommand(naming.Store)},
+		{name: "proxy", summary: "the same for a proxy", run: bootCommand(naming.Proxy)},
+		{
+			name: "probe", args: "pd|store|proxy|tcp [HOST:PORT]",
+			summary: "exit 0 if the member is healthy, else print the reason and exit 1", run: runProbe,
+		},
+		{name: "drain", args: "proxy", summary: "wait until the clients have left, for preStop", run: runDrain},
+		{name: "version", summary: "print the version", run: runVersion},
 	}
 }
 

@@ -46,7 +46,8 @@ type options struct {
 
 func (o *options) addFlags(f *flag.FlagSet) {
 	f.StringVar(&o.kubeconfig, "kubeconfig", "", "kubeconfig file; empty uses the pod's service account")
-	f.StringVar(&o.extenderAddr, "extender-addr", "127.0.0.1:10262", "address of /filter, /prioritize and /preempt, for the kube-scheduler of the same pod alone")
+	f.StringVar(&o.extenderAddr, "extender-addr", "127.0.0.1:10262",
+		"address of /filter, /prioritize and /preempt, for the kube-scheduler of the same pod alone")
 	f.StringVar(&o.httpAddr, "http-addr", ":8080", "address of /healthz, /readyz and /metrics")
 	f.BoolVar(&o.version, "version", false, "print the version and exit")
 }

@@ -28,13 +28,16 @@ func run(ctx context.Context, o options) error {
 		return err
 	}
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	registry.MustRegister(collectors.NewGoCollector(),
+		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	s, err := server.New(kube, cells, registry)
 	if err != nil {
 		return fmt.Errorf("create the extender: %w", err)
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
-	running := app.ServeAll(ctx, cancel, map[string]http.Handler{o.extenderAddr: s.Handler(), o.httpAddr: app.HealthHandler(s.Ready, registry)})
+	running := app.ServeAll(ctx, cancel, map[string]http.Handler{
+		o.extenderAddr: s.Handler(), o.httpAddr: app.HealthHandler(s.Ready, registry),
+	})
 	defer func() {
 		cancel(nil)
 		running.Wait()

@@ -89,10 +89,15 @@ var forbiddenImports = []struct {
 		why:      "what is pure knows no client, nor does anything that it stands on",
 	},
 	{
-		packages: []string{"pkg/apis", "pkg/naming", "pkg/topology", "pkg/desired", "pkg/observed", "pkg/scheduler/predicates"},
-		imports:  []string{"os", "net/http", "log", "log/slog", "math/rand", "math/rand/v2", "k8s.io/client-go/", "k8s.io/klog/", "k8s.io/utils/clock"},
-		direct:   true,
-		why:      "what is pure has no input but its arguments",
+		packages: []string{
+			"pkg/apis", "pkg/naming", "pkg/topology", "pkg/desired", "pkg/observed", "pkg/scheduler/predicates",
+		},
+		imports: []string{
+			"os", "net/http", "log", "log/slog", "math/rand", "math/rand/v2", "k8s.io/client-go/", "k8s.io/klog/",
+			"k8s.io/utils/clock",
+		},
+		direct: true,
+		why:    "what is pure has no input but its arguments",
 	},
 	{
 		packages: []string{"pkg/manager"},
@@ -138,7 +143,8 @@ func (p *pkg) name() string { return strings.TrimPrefix(p.ImportPath, module) }
 
 func listPackages(t *testing.T) []pkg {
 	t.Helper()
-	command := exec.Command("go", "list", "-json=ImportPath,Standard,Imports,Deps", "./pkg/...", "./cmd/...", "./hack/...")
+	command := exec.Command("go", "list", "-json=ImportPath,Standard,Imports,Deps", "./pkg/...",
+		"./cmd/...", "./hack/...")
 	command.Dir = "../.."
 	var stderr bytes.Buffer
 	command.Stderr = &stderr
@@ -179,7 +185,8 @@ func TestImportsFollowLayers(t *testing.T) {
 				continue
 			}
 			assert.LessOrEqual(t, layerOf(name), own, "%s imports %s, which stands below it", p.name(), name)
-			assert.True(t, !slices.Contains(testHelpers, name) || slices.Contains(testHelpers, p.name()), "%s imports %s, which is for tests", p.name(), name)
+			assert.True(t, !slices.Contains(testHelpers, name) || slices.Contains(testHelpers, p.name()),
+				"%s imports %s, which is for tests", p.name(), name)
 		}
 	}
 }
@@ -189,7 +196,8 @@ func TestForbiddenImports(t *testing.T) {
 	for _, rule := range forbiddenImports {
 		matched := false
 		for _, p := range all {
-			if !slices.ContainsFunc(rule.packages, func(entry string) bool { return isWithin(p.name(), entry) }) || slices.Contains(testHelpers, p.name()) {
+			if !slices.ContainsFunc(rule.packages, func(entry string) bool { return isWithin(p.name(), entry) }) ||
+				slices.Contains(testHelpers, p.name()) {
 				continue
 			}
 			matched = true
@@ -198,7 +206,9 @@ func TestForbiddenImports(t *testing.T) {
 				paths = p.Imports
 			}
 			for _, path := range paths {
-				assert.False(t, slices.ContainsFunc(rule.imports, func(bad string) bool { return matchesRule(path, bad) }), "%s imports %s: %s", p.name(), path, rule.why)
+				assert.False(t,
+					slices.ContainsFunc(rule.imports, func(bad string) bool { return matchesRule(path, bad) }),
+					"%s imports %s: %s", p.name(), path, rule.why)
 			}
 		}
 		assert.True(t, matched, "no package is any of %v", rule.packages)

@@ -91,7 +91,9 @@ func newestChanges(changelog string) []string {
 }
 
 // render returns the objects of a chart. It does not check the values against the chart's schema.
-func render(c *chart.Chart, release common.ReleaseOptions, values map[string]any) ([]*unstructured.Unstructured, error) {
+func render(
+	c *chart.Chart, release common.ReleaseOptions, values map[string]any,
+) ([]*unstructured.Unstructured, error) {
 	all, err := util.ToRenderValuesWithSchemaValidation(c, values, release, common.DefaultCapabilities, true)
 	if err != nil {
 		return nil, fmt.Errorf("merge the values of the chart %s: %w", c.Name(), err)

@@ -28,7 +28,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// TestInstallFromRegistry publishes a release to a registry on this machine. It then does what users and their nodes do.
+// TestInstallFromRegistry publishes a release to a registry on this machine. It then does what users and their nodes
+// do.
 func TestInstallFromRegistry(t *testing.T) {
 	server := httptest.NewServer(registryserver.New(registryserver.Logger(log.New(io.Discard, "", 0))))
 	defer server.Close()
@@ -45,7 +46,9 @@ func TestInstallFromRegistry(t *testing.T) {
 	image := operatorImage(t, objects)
 	assert.Equal(t, registry+"/cell-operator:"+r.version, image)
 	assert.Contains(t, operator.Metadata.Annotations["artifacthub.io/images"], image)
-	objects, err = render(operator, install, map[string]any{"global": map[string]any{"imageRegistry": "registry.example.com"}})
+	objects, err = render(operator, install, map[string]any{
+		"global": map[string]any{"imageRegistry": "registry.example.com"},
+	})
 	require.NoError(t, err)
 	assert.Equal(t, "registry.example.com/mirror/cell-operator:"+r.version, operatorImage(t, objects))
 	for architecture := range machines {

@@ -64,7 +64,8 @@ func buildPrograms() error {
 	if err := os.CopyFS(windows, os.DirFS(filepath.Join(programs, "linux-amd64"))); err != nil {
 		return err
 	}
-	return os.Rename(filepath.Join(windows, "plugin", "kubectl-cell"), filepath.Join(windows, "plugin", "kubectl-cell.exe"))
+	return os.Rename(filepath.Join(windows, "plugin", "kubectl-cell"),
+		filepath.Join(windows, "plugin", "kubectl-cell.exe"))
 }
 
 // writeRelease makes a release of a source tree for a registry.
@@ -92,7 +93,8 @@ func TestSameBytes(t *testing.T) {
 	want := writeRelease(t, source, "ghcr.io/deepfabric").read(t, checksumsFile)
 	assert.Greater(t, strings.Count(want, "\n"), 15)
 	copied := t.TempDir()
-	require.NoError(t, exec.Command("cp", "-r", source+"/charts", source+"/docs", source+"/LICENSE", source+"/Dockerfile", copied).Run())
+	require.NoError(t, exec.Command("cp", "-r", source+"/charts", source+"/docs", source+"/LICENSE",
+		source+"/Dockerfile", copied).Run())
 	synctest.Test(t, func(t *testing.T) {
 		assert.Equal(t, want, writeRelease(t, copied, "ghcr.io/deepfabric").read(t, checksumsFile))
 	})
@@ -111,8 +113,10 @@ func TestBundleIsValid(t *testing.T) {
 	bundle, err := manifests.GetBundleFromDir(filepath.Join(r.out, "bundle"))
 	require.NoError(t, err)
 	validators := interfaces.Validators{
-		validation.ClusterServiceVersionValidator, validation.CustomResourceDefinitionValidator, validation.BundleValidator,
-		validation.OperatorHubV2Validator, validation.StandardCategoriesValidator, validation.StandardCapabilitiesValidator,
+		validation.ClusterServiceVersionValidator, validation.CustomResourceDefinitionValidator,
+		validation.BundleValidator,
+		validation.OperatorHubV2Validator, validation.StandardCategoriesValidator,
+		validation.StandardCapabilitiesValidator,
 		validation.ObjectValidator, validation.AlphaDeprecatedAPIsValidator, validation.GoodPracticesValidator,
 	}
 	for _, result := range validators.Validate(bundle.ObjectsToValidate()...) {

@@ -22,7 +22,9 @@ import (
 )
 
 func controllerRef(kind, name string) metav1.OwnerReference {
-	return metav1.OwnerReference{APIVersion: "example.com/v1", Kind: kind, Name: name, UID: "uid-of-theirs", Controller: new(true)}
+	return metav1.OwnerReference{
+		APIVersion: "example.com/v1", Kind: kind, Name: name, UID: "uid-of-theirs", Controller: new(true),
+	}
 }
 
 // A foreign object may already have a name that the cluster needs. Apply leaves such an object untouched and
@@ -30,7 +32,10 @@ func controllerRef(kind, name string) metav1.OwnerReference {
 func TestApplyRefusesForeignObject(t *testing.T) {
 	other := &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo-pd", Labels: map[string]string{"app": "theirs"}},
-		Spec:       corev1.ServiceSpec{Selector: map[string]string{"app": "theirs"}, Ports: []corev1.ServicePort{{Name: "client", Port: 2379, Protocol: "TCP"}}},
+		Spec: corev1.ServiceSpec{
+			Selector: map[string]string{"app": "theirs"},
+			Ports:    []corev1.ServicePort{{Name: "client", Port: 2379, Protocol: "TCP"}},
+		},
 	}
 	tests := map[string]struct {
 		change func(w *writerFixture, s *corev1.Service)
@@ -38,33 +43,40 @@ func TestApplyRefusesForeignObject(t *testing.T) {
 		cause  string
 	}{
 		"not in the cache, fields differ": {
-			func(_ *writerFixture, s *corev1.Service) { s.Spec.Type = corev1.ServiceTypeNodePort }, false, "it has no owner",
+			change: func(_ *writerFixture, s *corev1.Service) { s.Spec.Type = corev1.ServiceTypeNodePort },
+			cause:  "it has no owner",
 		},
 		"not in the cache, with a controller": {
-			func(_ *writerFixture, s *corev1.Service) {
+			change: func(_ *writerFixture, s *corev1.Service) {
 				s.OwnerReferences = []metav1.OwnerReference{controllerRef("Other", "x")}
-			}, false, "its owner is Other x with UID uid-of-theirs",
+			},
+			cause: "its owner is Other x with UID uid-of-theirs",
 		},
 		"not in the cache, with a controller and fields that differ": {
-			func(_ *writerFixture, s *corev1.Service) {
+			change: func(_ *writerFixture, s *corev1.Service) {
 				s.Spec.Type = corev1.ServiceTypeNodePort
 				s.OwnerReferences = []metav1.OwnerReference{controllerRef("Other", "x")}
-			}, false, "its owner is Other x with UID uid-of-theirs",
+			},
+			cause: "its owner is Other x with UID uid-of-theirs",
 		},
 		"an older cluster of the same name": {
-			func(w *writerFixture, s *corev1.Service) {
+			change: func(w *writerFixture, s *corev1.Service) {
 				older := w.cluster.DeepCopy()
 				older.UID = "older"
 				s.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(older, older.GroupVersionKind())}
-			}, false, "its owner is CellCluster demo with UID older",
+			},
+			cause: "its owner is CellCluster demo with UID older",
 		},
 		"in the cache, without an owner": {
-			func(_ *writerFixture, s *corev1.Service) { s.Labels[naming.LabelManagedBy] = naming.ManagedBy }, true, "it has no owner",
+			change: func(_ *writerFixture, s *corev1.Service) { s.Labels[naming.LabelManagedBy] = naming.ManagedBy },
+			cached: true, cause: "it has no owner",
 		},
 		"in the cache, another's": {
-			func(_ *writerFixture, s *corev1.Service) {
+			change: func(_ *writerFixture, s *corev1.Service) {
 				s.OwnerReferences = []metav1.OwnerReference{controllerRef("Other", "x")}
-			}, true, "its owner is Other x with UID uid-of-theirs",
+			},
+			cached: true,
+			cause:  "its owner is Other x with UID uid-of-theirs",
 		},
 	}
 	for name, test := range tests {
@@ -72,7 +84,9 @@ func TestApplyRefusesForeignObject(t *testing.T) {
 			w := newWriterFixture()
 			theirs := other.DeepCopy()
 			test.change(w, theirs)
-			theirs, err := w.Kube.CoreV1().Services("ns").Create(t.Context(), theirs, metav1.CreateOptions{FieldManager: "kubectl-create"})
+			theirs, err := w.Kube.CoreV1().Services("ns").Create(t.Context(), theirs, metav1.CreateOptions{
+				FieldManager: "kubectl-create",
+			})
 			require.NoError(t, err)
 			w.ResetRequests()
 			var live *corev1.Service
@@ -105,7 +119,9 @@ func TestApplyRefusesIdenticalForeignObject(t *testing.T) {
 		Data:       map[string]string{"precious": "x"},
 	}, metav1.CreateOptions{FieldManager: "kubectl-create"})
 	require.NoError(t, err)
-	want, err := desired.StartConfigMap(w.cluster, startplan.Membership{State: startplan.ClusterNew, Members: []startplan.PDMember{desired.PDMember(w.cluster, 0)}}, nil)
+	want, err := desired.StartConfigMap(w.cluster, startplan.Membership{
+		State: startplan.ClusterNew, Members: []startplan.PDMember{desired.PDMember(w.cluster, 0)},
+	}, nil)
 	require.NoError(t, err)
 	_, err = w.controls.ConfigMapControl.Apply(t.Context(), want, nil)
 	var conflict *control.ConflictError
@@ -141,7 +157,9 @@ func TestApplyOverUncachedOwnObject(t *testing.T) {
 	w := newWriterFixture()
 	live := w.applyService(t, w.desiredService(), nil)
 	live.Spec.Type = corev1.ServiceTypeNodePort
-	_, err := w.Kube.CoreV1().Services("ns").Update(t.Context(), live, metav1.UpdateOptions{FieldManager: "kubectl-edit"})
+	_, err := w.Kube.CoreV1().Services("ns").Update(t.Context(), live, metav1.UpdateOptions{
+		FieldManager: "kubectl-edit",
+	})
 	require.NoError(t, err)
 	w.ResetRequests()
 	changed, err := w.controls.ServiceControl.Apply(t.Context(), w.desiredService(), nil)
@@ -156,12 +174,15 @@ func TestApplyOverUncachedOwnObject(t *testing.T) {
 func TestApplyWithUnreadableConflict(t *testing.T) {
 	w := newWriterFixture()
 	theirs, err := w.Kube.CoreV1().Services("ns").Create(t.Context(), &corev1.Service{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo-pd"}, Spec: corev1.ServiceSpec{Type: corev1.ServiceTypeNodePort},
+		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo-pd"},
+		Spec:       corev1.ServiceSpec{Type: corev1.ServiceTypeNodePort},
 	}, metav1.CreateOptions{FieldManager: "kubectl-create"})
 	require.NoError(t, err)
 	gone := apierrors.NewInternalError(errors.New("etcd is gone"))
 	broken := true
-	w.Kube.PrependReactor("get", "services", func(clienttesting.Action) (bool, runtime.Object, error) { return broken, nil, gone })
+	w.Kube.PrependReactor("get", "services", func(clienttesting.Action) (bool, runtime.Object, error) {
+		return broken, nil, gone
+	})
 	_, err = w.controls.ServiceControl.Apply(t.Context(), w.desiredService(), nil)
 	require.ErrorIs(t, err, gone)
 	assert.ErrorContains(t, err, "find the cause of")
@@ -176,11 +197,17 @@ func TestApplyAdoptsOrphans(t *testing.T) {
 		change func(s *corev1.Service)
 		ours   bool
 	}{
-		"its owner was taken away":            {func(*corev1.Service) {}, true},
-		"made for another cluster":            {func(s *corev1.Service) { s.Labels[naming.LabelInstance] = "other" }, false},
-		"of another operator":                 {func(s *corev1.Service) { s.Labels[naming.LabelManagedBy] = "other" }, false},
-		"labelled like ours, made by no one":  {func(s *corev1.Service) { s.Annotations = nil }, false},
-		"it has got another owner since then": {func(s *corev1.Service) { s.OwnerReferences = []metav1.OwnerReference{controllerRef("Other", "x")} }, false},
+		"its owner was taken away": {func(*corev1.Service) {}, true},
+		"made for another cluster": {
+			func(s *corev1.Service) { s.Labels[naming.LabelInstance] = "other" }, false,
+		},
+		"of another operator": {
+			func(s *corev1.Service) { s.Labels[naming.LabelManagedBy] = "other" }, false,
+		},
+		"labelled like ours, made by no one": {func(s *corev1.Service) { s.Annotations = nil }, false},
+		"it has got another owner since then": {
+			func(s *corev1.Service) { s.OwnerReferences = []metav1.OwnerReference{controllerRef("Other", "x")} }, false,
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -188,7 +215,9 @@ func TestApplyAdoptsOrphans(t *testing.T) {
 			live := w.applyService(t, w.desiredService(), nil)
 			live.OwnerReferences = nil
 			test.change(live)
-			live, err := w.Kube.CoreV1().Services("ns").Update(t.Context(), live, metav1.UpdateOptions{FieldManager: "kubectl-edit"})
+			live, err := w.Kube.CoreV1().Services("ns").Update(t.Context(), live, metav1.UpdateOptions{
+				FieldManager: "kubectl-edit",
+			})
 			require.NoError(t, err)
 			for _, cached := range []*corev1.Service{live, nil} {
 				_, err = w.controls.ServiceControl.Apply(t.Context(), w.desiredService(), cached)

@@ -41,7 +41,10 @@ type expectation struct {
 
 // NewConsistencyTracker returns a tracker without expectations.
 func NewConsistencyTracker(now func() time.Time) *ConsistencyTracker {
-	return &ConsistencyTracker{now: now, expectations: map[types.NamespacedName]map[Ref]expectation{}, corrected: map[types.NamespacedName]map[Ref]*corrections{}}
+	return &ConsistencyTracker{
+		now: now, expectations: map[types.NamespacedName]map[Ref]expectation{},
+		corrected: map[types.NamespacedName]map[Ref]*corrections{},
+	}
 }
 
 // Lookup returns an object from the caches, or nil.

@@ -40,31 +40,52 @@ func TestEnsureReady(t *testing.T) {
 		cached  metav1.Object
 		settled bool
 	}{
-		"nothing written":                         {func(*ConsistencyTracker) {}, nil, true},
-		"a write, nothing cached":                 {written("10"), nil, false},
-		"a write, an older version cached":        {written("10"), newPod("demo", "9", "a"), false},
-		"a write, its version cached":             {written("10"), newPod("demo", "10", "a"), true},
-		"a write, a newer version cached":         {written("9"), newPod("demo", "10", "a"), true},
-		"versions are numbers, not text":          {written("100"), newPod("demo", "20", "a"), false},
-		"two writes, the first cached":            {func(p *ConsistencyTracker) { written("10")(p); written("11")(p) }, newPod("demo", "10", "a"), false},
-		"two writes, the second cached":           {func(p *ConsistencyTracker) { written("10")(p); written("11")(p) }, newPod("demo", "11", "a"), true},
-		"a deletion, still cached":                {deleted, newPod("demo", "10", "a"), false},
-		"a deletion, changed since":               {deleted, newPod("demo", "11", "a"), false},
-		"a deletion, gone":                        {deleted, nil, true},
-		"a deletion, on its way out":              {deleted, terminating, true},
-		"a deletion, replaced":                    {deleted, newPod("demo", "11", "b"), true},
-		"a write and a deletion, still cached":    {func(p *ConsistencyTracker) { written("10")(p); deleted(p) }, newPod("demo", "10", "a"), false},
-		"a deletion and a new object, not cached": {func(p *ConsistencyTracker) { deleted(p); p.wroteAt("Pod", newPod("demo", "12", "b")) }, nil, false},
-		"another cluster's write":                 {func(p *ConsistencyTracker) { p.wroteAt("Pod", newPod("other", "10", "a")) }, nil, true},
-		"an object of no cluster": {func(p *ConsistencyTracker) {
-			p.wroteAt("Pod", &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "x", ResourceVersion: "1"}})
-		}, nil, true},
-		"an answer without a version": {written(""), nil, true},
-		"a version that is no number": {written("abc"), nil, true},
-		"the status of the cluster": {func(p *ConsistencyTracker) {
-			p.wroteClusterAt(&v1alpha1.CellCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo", ResourceVersion: "7"}})
-		}, newPod("demo", "6", "a"), false},
-		"forgotten": {func(p *ConsistencyTracker) { written("10")(p); p.Clear(demoKey) }, nil, true},
+		"nothing written":                  {note: func(*ConsistencyTracker) {}, settled: true},
+		"a write, nothing cached":          {note: written("10")},
+		"a write, an older version cached": {note: written("10"), cached: newPod("demo", "9", "a")},
+		"a write, its version cached":      {note: written("10"), cached: newPod("demo", "10", "a"), settled: true},
+		"a write, a newer version cached":  {note: written("9"), cached: newPod("demo", "10", "a"), settled: true},
+		"versions are numbers, not text":   {note: written("100"), cached: newPod("demo", "20", "a")},
+		"two writes, the first cached": {
+			note: func(p *ConsistencyTracker) { written("10")(p); written("11")(p) }, cached: newPod("demo", "10", "a"),
+		},
+		"two writes, the second cached": {
+			note: func(p *ConsistencyTracker) { written("10")(p); written("11")(p) }, cached: newPod("demo", "11", "a"),
+			settled: true,
+		},
+		"a deletion, still cached":   {note: deleted, cached: newPod("demo", "10", "a")},
+		"a deletion, changed since":  {note: deleted, cached: newPod("demo", "11", "a")},
+		"a deletion, gone":           {note: deleted, settled: true},
+		"a deletion, on its way out": {note: deleted, cached: terminating, settled: true},
+		"a deletion, replaced":       {note: deleted, cached: newPod("demo", "11", "b"), settled: true},
+		"a write and a deletion, still cached": {
+			note: func(p *ConsistencyTracker) { written("10")(p); deleted(p) }, cached: newPod("demo", "10", "a"),
+		},
+		"a deletion and a new object, not cached": {
+			note: func(p *ConsistencyTracker) { deleted(p); p.wroteAt("Pod", newPod("demo", "12", "b")) },
+		},
+		"another cluster's write": {
+			note: func(p *ConsistencyTracker) { p.wroteAt("Pod", newPod("other", "10", "a")) }, settled: true,
+		},
+		"an object of no cluster": {
+			note: func(p *ConsistencyTracker) {
+				p.wroteAt("Pod", &corev1.Pod{
+					ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "x", ResourceVersion: "1"},
+				})
+			},
+			settled: true,
+		},
+		"an answer without a version": {note: written(""), settled: true},
+		"a version that is no number": {note: written("abc"), settled: true},
+		"the status of the cluster": {
+			note: func(p *ConsistencyTracker) {
+				p.wroteClusterAt(&v1alpha1.CellCluster{
+					ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo", ResourceVersion: "7"},
+				})
+			},
+			cached: newPod("demo", "6", "a"),
+		},
+		"forgotten": {note: func(p *ConsistencyTracker) { written("10")(p); p.Clear(demoKey) }, settled: true},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

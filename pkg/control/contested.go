@@ -106,7 +106,8 @@ func (w *writer[T]) lastForeignManager(ctx context.Context, seen T) string {
 	}
 	manager, last := "", time.Time{}
 	for _, m := range live.GetManagedFields() {
-		if strings.HasPrefix(m.Manager, naming.FieldManager) || m.Subresource == "status" || m.Time == nil || m.Time.Time.Before(last) {
+		if strings.HasPrefix(m.Manager, naming.FieldManager) || m.Subresource == "status" || m.Time == nil ||
+			m.Time.Time.Before(last) {
 			continue
 		}
 		if manager, last = m.Manager, m.Time.Time; m.Subresource != "" {

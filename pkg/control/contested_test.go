@@ -35,14 +35,19 @@ func TestContestedObjects(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			clock := clocktesting.NewFakePassiveClock(time.Unix(0, 0))
-			w := &writerFixture{API: sim.NewAPI(), consistency: control.NewConsistencyTracker(clock.Now), cluster: controllertest.Cluster("demo")}
+			w := &writerFixture{
+				API: sim.NewAPI(), consistency: control.NewConsistencyTracker(clock.Now),
+				cluster: controllertest.Cluster("demo"),
+			}
 			w.controls = control.New(w.Kube, w.Cells, &controllertest.Events{}, w.consistency)
 			want := w.desiredService()
 			live, reads := w.applyService(t, want, nil), 0
 			for range test.times {
 				clock.SetTime(clock.Now().Add(test.every))
 				live.Spec.Selector[naming.LabelComponent] = "another"
-				_, err := w.OtherKube.CoreV1().Services("ns").Update(t.Context(), live, metav1.UpdateOptions{FieldManager: "cloud"})
+				_, err := w.OtherKube.CoreV1().Services("ns").Update(t.Context(), live, metav1.UpdateOptions{
+					FieldManager: "cloud",
+				})
 				require.NoError(t, err)
 				_, err = w.controls.ServiceControl.Apply(t.Context(), want, w.liveService(t))
 				require.NoError(t, err)
@@ -56,7 +61,9 @@ func TestContestedObjects(t *testing.T) {
 				return
 			}
 			until := clock.Now().Add(6 * time.Minute) // 10 minutes after the first of the last five corrections
-			assert.Equal(t, []control.ContestedObject{{Ref: control.Ref{Kind: "Service", Name: "demo-pd"}, ChangedBy: "cloud", Until: until}}, w.consistency.ContestedObjects(w.clusterKey()))
+			assert.Equal(t, []control.ContestedObject{{
+				Ref: control.Ref{Kind: "Service", Name: "demo-pd"}, ChangedBy: "cloud", Until: until,
+			}}, w.consistency.ContestedObjects(w.clusterKey()))
 			clock.SetTime(until)
 			assert.Empty(t, w.consistency.ContestedObjects(w.clusterKey()), "the conflict has expired")
 		})

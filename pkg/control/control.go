@@ -101,7 +101,9 @@ type PVControl interface {
 	PatchMetadata(ctx context.Context, seen *corev1.PersistentVolume, m Metadata) error
 	// SetReclaimPolicy sets what happens to a volume when its claim is deleted. It fails if the volume no
 	// longer has the UID that was seen.
-	SetReclaimPolicy(ctx context.Context, seen *corev1.PersistentVolume, policy corev1.PersistentVolumeReclaimPolicy) error
+	SetReclaimPolicy(
+		ctx context.Context, seen *corev1.PersistentVolume, policy corev1.PersistentVolumeReclaimPolicy,
+	) error
 }
 
 // Controls holds all writers. Managers write through them only.
@@ -124,7 +126,9 @@ type Controls struct {
 
 // New returns controls that write to a real API server. They record each write in consistency, so that a sync
 // can wait until the caches show it.
-func New(kube kubernetes.Interface, cells versioned.Interface, events record.EventRecorder, consistency *ConsistencyTracker) *Controls {
+func New(
+	kube kubernetes.Interface, cells versioned.Interface, events record.EventRecorder, consistency *ConsistencyTracker,
+) *Controls {
 	configMaps := newWriter(consistency, kind("v1", "ConfigMap"),
 		func(ns string) client[*corev1.ConfigMap] { return kube.CoreV1().ConfigMaps(ns) })
 	configMaps.checkVersion = true
@@ -161,14 +165,19 @@ func kind(apiVersion, name string) metav1.TypeMeta {
 // client is the part of the generated clients that a writer needs.
 type client[T Object] interface {
 	Get(ctx context.Context, name string, opts metav1.GetOptions) (T, error)
-	Patch(ctx context.Context, name string, pt types.PatchType, data []byte, opts metav1.PatchOptions, subresources ...string) (T, error)
+	Patch(
+		ctx context.Context, name string, pt types.PatchType, data []byte, opts metav1.PatchOptions,
+		subresources ...string,
+	) (T, error)
 	Delete(ctx context.Context, name string, opts metav1.DeleteOptions) error
 }
 
 // newStatefulSetWriter also resets an update strategy that somebody else has set. Kubernetes adds a partition
 // to that strategy, which is invalid together with OnDelete.
 func newStatefulSetWriter(kube kubernetes.Interface, consistency *ConsistencyTracker) *writer[*appsv1.StatefulSet] {
-	w := newWriter(consistency, kind("apps/v1", "StatefulSet"), func(ns string) client[*appsv1.StatefulSet] { return kube.AppsV1().StatefulSets(ns) })
+	w := newWriter(consistency, kind("apps/v1", "StatefulSet"), func(ns string) client[*appsv1.StatefulSet] {
+		return kube.AppsV1().StatefulSets(ns)
+	})
 	w.checkVersion = true
 	w.keep = func(want, live *appsv1.StatefulSet) *appsv1.StatefulSet {
 		kept := want.DeepCopy()
@@ -178,15 +187,20 @@ func newStatefulSetWriter(kube kubernetes.Interface, consistency *ConsistencyTra
 		}
 		return kept
 	}
-	w.specReset = map[string]any{"updateStrategy": map[string]any{"type": appsv1.OnDeleteStatefulSetStrategyType, "rollingUpdate": nil}}
+	w.specReset = map[string]any{
+		"updateStrategy": map[string]any{"type": appsv1.OnDeleteStatefulSetStrategyType, "rollingUpdate": nil},
+	}
 	return w
 }
 
 // newBudgetWriter also resets minAvailable and maxUnavailable, since a budget may have only one of them.
-func newBudgetWriter(kube kubernetes.Interface, consistency *ConsistencyTracker) *writer[*policyv1.PodDisruptionBudget] {
-	w := newWriter(consistency, kind("policy/v1", "PodDisruptionBudget"), func(ns string) client[*policyv1.PodDisruptionBudget] {
-		return kube.PolicyV1().PodDisruptionBudgets(ns)
-	})
+func newBudgetWriter(
+	kube kubernetes.Interface, consistency *ConsistencyTracker,
+) *writer[*policyv1.PodDisruptionBudget] {
+	w := newWriter(consistency, kind("policy/v1", "PodDisruptionBudget"),
+		func(ns string) client[*policyv1.PodDisruptionBudget] {
+			return kube.PolicyV1().PodDisruptionBudgets(ns)
+		})
 	w.specReset = map[string]any{"minAvailable": nil, "maxUnavailable": nil}
 	return w
 }

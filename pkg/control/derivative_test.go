@@ -39,63 +39,109 @@ func TestIsDerivative(t *testing.T) {
 		want, live metav1.Object
 		covers     bool
 	}{
-		"equal":          {pod(), pod(), true},
-		"nothing wanted": {&corev1.Pod{}, pod(), true},
-		"defaults filled in": {pod(), pod(func(p *corev1.Pod) {
-			p.Spec.RestartPolicy = "Always"
-			p.Spec.Containers[0].TerminationMessagePath = "x"
-		}), true},
-		"a pointer filled in":        {pod(), pod(func(p *corev1.Pod) { p.Spec.SecurityContext = &corev1.PodSecurityContext{} }), true},
-		"status":                     {pod(func(p *corev1.Pod) { p.Status.Phase = "Running" }), pod(), true},
-		"text":                       {pod(), pod(func(p *corev1.Pod) { p.Spec.Containers[0].Image = "j" }), false},
-		"text gone":                  {pod(), pod(func(p *corev1.Pod) { p.Spec.Containers[0].Image = "" }), false},
-		"pointer gone":               {pod(), pod(func(p *corev1.Pod) { p.Spec.AutomountServiceAccountToken = nil }), false},
-		"pointer to false":           {pod(), pod(func(p *corev1.Pod) { p.Spec.AutomountServiceAccountToken = new(true) }), false},
-		"plain list longer":          {pod(), pod(func(p *corev1.Pod) { p.Spec.Containers[0].Command = []string{"a", "b", "c"} }), false},
-		"plain list shorter":         {pod(), pod(func(p *corev1.Pod) { p.Spec.Containers[0].Command = []string{"a"} }), false},
-		"plain list in other order":  {pod(), pod(func(p *corev1.Pod) { p.Spec.Containers[0].Command = []string{"b", "a"} }), false},
-		"named list shorter":         {pod(), pod(func(p *corev1.Pod) { p.Spec.Containers = nil }), false},
-		"list without names, longer": {pod(), pod(func(p *corev1.Pod) { p.Spec.Tolerations = append(p.Spec.Tolerations, corev1.Toleration{Key: "y"}) }), false},
+		"equal":          {want: pod(), live: pod(), covers: true},
+		"nothing wanted": {want: &corev1.Pod{}, live: pod(), covers: true},
+		"defaults filled in": {
+			want: pod(),
+			live: pod(func(p *corev1.Pod) {
+				p.Spec.RestartPolicy = "Always"
+				p.Spec.Containers[0].TerminationMessagePath = "x"
+			}),
+			covers: true,
+		},
+		"a pointer filled in": {
+			want: pod(), live: pod(func(p *corev1.Pod) { p.Spec.SecurityContext = &corev1.PodSecurityContext{} }),
+			covers: true,
+		},
+		"status":       {want: pod(func(p *corev1.Pod) { p.Status.Phase = "Running" }), live: pod(), covers: true},
+		"text":         {want: pod(), live: pod(func(p *corev1.Pod) { p.Spec.Containers[0].Image = "j" })},
+		"text gone":    {want: pod(), live: pod(func(p *corev1.Pod) { p.Spec.Containers[0].Image = "" })},
+		"pointer gone": {want: pod(), live: pod(func(p *corev1.Pod) { p.Spec.AutomountServiceAccountToken = nil })},
+		"pointer to false": {
+			want: pod(), live: pod(func(p *corev1.Pod) { p.Spec.AutomountServiceAccountToken = new(true) }),
+		},
+		"plain list longer": {
+			want: pod(), live: pod(func(p *corev1.Pod) { p.Spec.Containers[0].Command = []string{"a", "b", "c"} }),
+		},
+		"plain list shorter": {
+			want: pod(), live: pod(func(p *corev1.Pod) { p.Spec.Containers[0].Command = []string{"a"} }),
+		},
+		"plain list in other order": {
+			want: pod(), live: pod(func(p *corev1.Pod) { p.Spec.Containers[0].Command = []string{"b", "a"} }),
+		},
+		"named list shorter": {want: pod(), live: pod(func(p *corev1.Pod) { p.Spec.Containers = nil })},
+		"list without names, longer": {
+			want: pod(),
+			live: pod(func(p *corev1.Pod) {
+				p.Spec.Tolerations = append(p.Spec.Tolerations, corev1.Toleration{Key: "y"})
+			}),
+		},
 		"labels more": {
-			&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"a": "1"}}},
-			&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"a": "1", "b": "2"}}}, true,
+			want:   &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"a": "1"}}},
+			live:   &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"a": "1", "b": "2"}}},
+			covers: true,
 		},
 		"label empty and gone": {
-			&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"a": ""}}}, &corev1.Pod{}, false,
+			want: &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"a": ""}}}, live: &corev1.Pod{},
 		},
 		"annotation other": {
-			&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{"a": "1"}}},
-			&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{"a": "2"}}}, false,
+			want: &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{"a": "1"}}},
+			live: &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{"a": "2"}}},
 		},
 		"owner more": {
-			&corev1.Pod{ObjectMeta: metav1.ObjectMeta{OwnerReferences: []metav1.OwnerReference{owner("1")}}},
-			&corev1.Pod{ObjectMeta: metav1.ObjectMeta{OwnerReferences: []metav1.OwnerReference{{Name: "p"}, owner("1")}}}, true,
+			want: &corev1.Pod{ObjectMeta: metav1.ObjectMeta{OwnerReferences: []metav1.OwnerReference{owner("1")}}},
+			live: &corev1.Pod{
+				ObjectMeta: metav1.ObjectMeta{OwnerReferences: []metav1.OwnerReference{{Name: "p"}, owner("1")}},
+			},
+			covers: true,
 		},
 		"owner gone": {
-			&corev1.Pod{ObjectMeta: metav1.ObjectMeta{OwnerReferences: []metav1.OwnerReference{owner("1")}}}, &corev1.Pod{}, false,
+			want: &corev1.Pod{ObjectMeta: metav1.ObjectMeta{OwnerReferences: []metav1.OwnerReference{owner("1")}}},
+			live: &corev1.Pod{},
 		},
 		"quantities of one meaning": {
-			&corev1.PersistentVolumeClaim{Spec: claimSpecOfSize("1Gi")}, &corev1.PersistentVolumeClaim{Spec: claimSpecOfSize("1024Mi")}, true,
+			want: &corev1.PersistentVolumeClaim{Spec: claimSpecOfSize("1Gi")},
+			live: &corev1.PersistentVolumeClaim{Spec: claimSpecOfSize("1024Mi")}, covers: true,
 		},
 		"quantities": {
-			&corev1.PersistentVolumeClaim{Spec: claimSpecOfSize("1Gi")}, &corev1.PersistentVolumeClaim{Spec: claimSpecOfSize("2Gi")}, false,
+			want: &corev1.PersistentVolumeClaim{Spec: claimSpecOfSize("1Gi")},
+			live: &corev1.PersistentVolumeClaim{Spec: claimSpecOfSize("2Gi")},
 		},
 		"data of a config map": {
-			&corev1.ConfigMap{Data: map[string]string{"a": "1"}}, &corev1.ConfigMap{Data: map[string]string{"a": "2"}}, false,
+			want: &corev1.ConfigMap{Data: map[string]string{"a": "1"}},
+			live: &corev1.ConfigMap{Data: map[string]string{"a": "2"}},
 		},
 		"data empty is a value": {
-			&corev1.ConfigMap{Data: map[string]string{"a": ""}}, &corev1.ConfigMap{Data: map[string]string{"a": "x"}}, false,
+			want: &corev1.ConfigMap{Data: map[string]string{"a": ""}},
+			live: &corev1.ConfigMap{Data: map[string]string{"a": "x"}},
 		},
 		"number or text": {
-			&policyv1.PodDisruptionBudget{Spec: policyv1.PodDisruptionBudgetSpec{MaxUnavailable: new(intstr.FromInt32(1))}},
-			&policyv1.PodDisruptionBudget{Spec: policyv1.PodDisruptionBudgetSpec{MaxUnavailable: new(intstr.FromString("1"))}}, false,
+			want: &policyv1.PodDisruptionBudget{
+				Spec: policyv1.PodDisruptionBudgetSpec{MaxUnavailable: new(intstr.FromInt32(1))},
+			},
+			live: &policyv1.PodDisruptionBudget{
+				Spec: policyv1.PodDisruptionBudgetSpec{MaxUnavailable: new(intstr.FromString("1"))},
+			},
 		},
 		"none unavailable": {
-			&appsv1.Deployment{Spec: appsv1.DeploymentSpec{Strategy: appsv1.DeploymentStrategy{RollingUpdate: &appsv1.RollingUpdateDeployment{MaxUnavailable: new(intstr.FromInt32(0))}}}},
-			&appsv1.Deployment{Spec: appsv1.DeploymentSpec{Strategy: appsv1.DeploymentStrategy{RollingUpdate: &appsv1.RollingUpdateDeployment{MaxUnavailable: new(intstr.FromString("25%"))}}}}, false,
+			want: &appsv1.Deployment{
+				Spec: appsv1.DeploymentSpec{
+					Strategy: appsv1.DeploymentStrategy{
+						RollingUpdate: &appsv1.RollingUpdateDeployment{MaxUnavailable: new(intstr.FromInt32(0))},
+					},
+				},
+			},
+			live: &appsv1.Deployment{
+				Spec: appsv1.DeploymentSpec{
+					Strategy: appsv1.DeploymentStrategy{
+						RollingUpdate: &appsv1.RollingUpdateDeployment{MaxUnavailable: new(intstr.FromString("25%"))},
+					},
+				},
+			},
 		},
 		"no replicas": {
-			&appsv1.Deployment{Spec: appsv1.DeploymentSpec{Replicas: new(int32(0))}}, &appsv1.Deployment{Spec: appsv1.DeploymentSpec{Replicas: new(int32(3))}}, false,
+			want: &appsv1.Deployment{Spec: appsv1.DeploymentSpec{Replicas: new(int32(0))}},
+			live: &appsv1.Deployment{Spec: appsv1.DeploymentSpec{Replicas: new(int32(3))}},
 		},
 	}
 	for name, test := range tests {
@@ -104,7 +150,11 @@ func TestIsDerivative(t *testing.T) {
 }
 
 func claimSpecOfSize(size string) corev1.PersistentVolumeClaimSpec {
-	return corev1.PersistentVolumeClaimSpec{Resources: corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{"storage": resource.MustParse(size)}}}
+	return corev1.PersistentVolumeClaimSpec{
+		Resources: corev1.VolumeResourceRequirements{
+			Requests: corev1.ResourceList{"storage": resource.MustParse(size)},
+		},
+	}
 }
 
 // A random StatefulSet is a derivative of itself and of a copy whose empty fields were filled in. It is not a

@@ -54,7 +54,9 @@ type discardVolumes struct {
 	discard[*corev1.PersistentVolume]
 }
 
-func (discardVolumes) SetReclaimPolicy(context.Context, *corev1.PersistentVolume, corev1.PersistentVolumeReclaimPolicy) error {
+func (discardVolumes) SetReclaimPolicy(
+	context.Context, *corev1.PersistentVolume, corev1.PersistentVolumeReclaimPolicy,
+) error {
 	return nil
 }
 

@@ -120,7 +120,9 @@ func TestPatchMetadataSendsOnlySetFields(t *testing.T) {
 	}{
 		"labels":      {control.Metadata{Labels: map[string]*string{"a": new("b")}}, []string{"uid", "labels"}},
 		"annotations": {control.Metadata{Annotations: map[string]*string{"a": nil}}, []string{"uid", "annotations"}},
-		"no owners":   {control.Metadata{OwnerReferences: []metav1.OwnerReference{}}, []string{"uid", "ownerReferences"}},
+		"no owners": {
+			control.Metadata{OwnerReferences: []metav1.OwnerReference{}}, []string{"uid", "ownerReferences"},
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -155,7 +157,9 @@ func TestPatchMetadataConflict(t *testing.T) {
 			w := newWriterFixture()
 			seen := w.createPod(t)
 			change(t, w)
-			err := w.controls.PodControl.PatchMetadata(t.Context(), seen, control.Metadata{Annotations: map[string]*string{"a": new("b")}})
+			err := w.controls.PodControl.PatchMetadata(t.Context(), seen, control.Metadata{
+				Annotations: map[string]*string{"a": new("b")},
+			})
 			require.Error(t, err)
 			assert.True(t, apierrors.IsConflict(err), "%v", err)
 			assert.ErrorContains(t, err, "patch metadata of Pod demo-store-0: ")
@@ -168,7 +172,9 @@ func TestPatchMetadataIfUnchanged(t *testing.T) {
 	w := newWriterFixture()
 	seen := w.createPod(t)
 	mark := func(unchanged bool) error {
-		return w.controls.PodControl.PatchMetadata(t.Context(), seen, control.Metadata{IfUnchanged: unchanged, Annotations: map[string]*string{"a": new("b")}})
+		return w.controls.PodControl.PatchMetadata(t.Context(), seen, control.Metadata{
+			IfUnchanged: unchanged, Annotations: map[string]*string{"a": new("b")},
+		})
 	}
 	require.NoError(t, mark(true))
 	err := mark(true)
@@ -179,7 +185,8 @@ func TestPatchMetadataIfUnchanged(t *testing.T) {
 func TestSetReclaimPolicy(t *testing.T) {
 	w := newWriterFixture()
 	volumes := w.Kube.CoreV1().PersistentVolumes()
-	seen, err := volumes.Create(t.Context(), &corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: "pv"}}, metav1.CreateOptions{})
+	seen, err := volumes.Create(t.Context(), &corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: "pv"}},
+		metav1.CreateOptions{})
 	require.NoError(t, err)
 	require.NoError(t, w.controls.PVControl.SetReclaimPolicy(t.Context(), seen, corev1.PersistentVolumeReclaimRetain))
 	live, err := volumes.Get(t.Context(), "pv", metav1.GetOptions{})
@@ -191,7 +198,8 @@ func TestSetReclaimPolicy(t *testing.T) {
 	assert.ErrorContains(t, err, "set reclaim policy of volume pv: ")
 	live, err = volumes.Get(t.Context(), "pv", metav1.GetOptions{})
 	require.NoError(t, err)
-	assert.Equal(t, corev1.PersistentVolumeReclaimRetain, live.Spec.PersistentVolumeReclaimPolicy, "another volume of that name stays as it is")
+	assert.Equal(t, corev1.PersistentVolumeReclaimRetain, live.Spec.PersistentVolumeReclaimPolicy,
+		"another volume of that name stays as it is")
 }
 
 func TestUpdateStatus(t *testing.T) {
@@ -213,7 +221,9 @@ func TestUpdateStatus(t *testing.T) {
 	assert.ErrorContains(t, err, "write status of CellCluster demo: ")
 
 	gone := apierrors.NewInternalError(errors.New("etcd is gone"))
-	w.Cells.PrependReactor("update", "cellclusters", func(clienttesting.Action) (bool, runtime.Object, error) { return true, nil, gone })
+	w.Cells.PrependReactor("update", "cellclusters", func(clienttesting.Action) (bool, runtime.Object, error) {
+		return true, nil, gone
+	})
 	assert.ErrorIs(t, w.controls.CellClusterControl.UpdateStatus(t.Context(), c), gone)
 }
 

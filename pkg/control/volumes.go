@@ -31,7 +31,9 @@ func (w *claimWriter) Resize(ctx context.Context, seen *corev1.PersistentVolumeC
 	if err != nil {
 		return fmt.Errorf("encode size of volume claim %s: %w", seen.Name, err)
 	}
-	written, err := w.client(seen.Namespace).Patch(ctx, seen.Name, types.MergePatchType, body, metav1.PatchOptions{FieldManager: naming.FieldManager})
+	written, err := w.client(seen.Namespace).Patch(ctx, seen.Name, types.MergePatchType, body, metav1.PatchOptions{
+		FieldManager: naming.FieldManager,
+	})
 	if err != nil {
 		return fmt.Errorf("grow volume claim %s: %w", seen.Name, err)
 	}
@@ -60,7 +62,9 @@ type volumeWriter struct {
 }
 
 // SetReclaimPolicy implements PVControl.
-func (w *volumeWriter) SetReclaimPolicy(ctx context.Context, seen *corev1.PersistentVolume, policy corev1.PersistentVolumeReclaimPolicy) error {
+func (w *volumeWriter) SetReclaimPolicy(
+	ctx context.Context, seen *corev1.PersistentVolume, policy corev1.PersistentVolumeReclaimPolicy,
+) error {
 	body, err := json.Marshal(map[string]any{
 		"metadata": map[string]any{"uid": seen.UID},
 		"spec":     map[string]any{"persistentVolumeReclaimPolicy": policy},
@@ -68,7 +72,9 @@ func (w *volumeWriter) SetReclaimPolicy(ctx context.Context, seen *corev1.Persis
 	if err != nil {
 		return fmt.Errorf("encode reclaim policy of volume %s: %w", seen.Name, err)
 	}
-	_, err = w.client("").Patch(ctx, seen.Name, types.MergePatchType, body, metav1.PatchOptions{FieldManager: naming.FieldManager})
+	_, err = w.client("").Patch(ctx, seen.Name, types.MergePatchType, body, metav1.PatchOptions{
+		FieldManager: naming.FieldManager,
+	})
 	if err != nil {
 		return fmt.Errorf("set reclaim policy of volume %s: %w", seen.Name, err)
 	}

@@ -34,7 +34,8 @@ func TestResizeClaim(t *testing.T) {
 	assert.Equal(t, control.Ref{Kind: "PersistentVolumeClaim", Name: seen.Name}, w.unseenWrite())
 
 	seen.UID = "another"
-	assert.ErrorContains(t, w.controls.PVCControl.Resize(t.Context(), seen, resource.MustParse("10Gi")), "grow volume claim data-demo-store-0: ")
+	assert.ErrorContains(t, w.controls.PVCControl.Resize(t.Context(), seen, resource.MustParse("10Gi")),
+		"grow volume claim data-demo-store-0: ")
 }
 
 // The StatefulSet is deleted and its pods keep running.

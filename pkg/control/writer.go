@@ -43,7 +43,9 @@ type upToDateVersion struct{ version, hash string }
 // upToDateCacheSize limits the entries of upToDate. It is enough for thousands of clusters.
 const upToDateCacheSize = 16384
 
-func newWriter[T Object](consistency *ConsistencyTracker, kind metav1.TypeMeta, client func(string) client[T]) *writer[T] {
+func newWriter[T Object](
+	consistency *ConsistencyTracker, kind metav1.TypeMeta, client func(string) client[T],
+) *writer[T] {
 	return &writer[T]{kind: kind, client: client, consistency: consistency, upToDate: lru.New(upToDateCacheSize)}
 }
 
@@ -54,7 +56,8 @@ type ConflictError struct {
 }
 
 func (e *ConflictError) Error() string {
-	return fmt.Sprintf("%s %s exists but does not belong to this cluster (%s); delete it, or give the CellCluster another name", e.Kind, e.Name, e.Cause)
+	return fmt.Sprintf("%s %s exists but does not belong to this cluster (%s); "+
+		"delete it, or give the CellCluster another name", e.Kind, e.Name, e.Cause)
 }
 
 // Apply implements Applier.
@@ -67,7 +70,8 @@ func (w *writer[T]) Apply(ctx context.Context, want, live T) (bool, error) {
 		if err := w.checkOwner(want, live); err != nil {
 			return false, err
 		}
-		if drifted = live.GetAnnotations()[naming.AnnotationAppliedHash] == hash; drifted && w.isUpToDate(want, live, hash) {
+		if drifted = live.GetAnnotations()[naming.AnnotationAppliedHash] == hash; drifted &&
+			w.isUpToDate(want, live, hash) {
 			return false, nil
 		}
 	}
@@ -95,7 +99,8 @@ func (w *writer[T]) Apply(ctx context.Context, want, live T) (bool, error) {
 		return false, fmt.Errorf("apply %s %s: %w", w.kind.Kind, want.GetName(), err)
 	}
 	w.consistency.wroteAt(w.kind.Kind, written)
-	if drifted && isDerivative(want, written) { // otherwise something changes the object on admission, and correcting it again is futile
+	// Otherwise something changes the object on admission, and correcting it again is futile.
+	if drifted && isDerivative(want, written) {
 		w.consistency.recordCorrection(w.kind.Kind, written, changedBy)
 	}
 	return true, nil
@@ -131,7 +136,9 @@ func (w *writer[T]) resetAndApply(ctx context.Context, want, live T, body []byte
 	if err != nil {
 		return none, fmt.Errorf("encode the fix for %q: %w", cause, err)
 	}
-	_, err = w.client(want.GetNamespace()).Patch(ctx, want.GetName(), types.MergePatchType, patch, metav1.PatchOptions{FieldManager: naming.FieldManager})
+	_, err = w.client(want.GetNamespace()).Patch(ctx, want.GetName(), types.MergePatchType, patch, metav1.PatchOptions{
+		FieldManager: naming.FieldManager,
+	})
 	if err != nil {
 		return none, fmt.Errorf("%w (and fixing that failed: %w)", cause, err)
 	}
@@ -284,7 +291,8 @@ func (w *writer[T]) PatchMetadata(ctx context.Context, seen T, m Metadata) error
 	written, err := w.client(seen.GetNamespace()).Patch(ctx, seen.GetName(), types.MergePatchType, body,
 		metav1.PatchOptions{FieldManager: naming.FieldManager})
 	if apierrors.IsNotFound(err) || (apierrors.IsInvalid(err) && strings.Contains(err.Error(), "metadata.uid")) {
-		err = apierrors.NewConflict(schema.GroupResource{Resource: w.kind.Kind}, seen.GetName(), err) // deleted or replaced meanwhile
+		// Deleted or replaced meanwhile.
+		err = apierrors.NewConflict(schema.GroupResource{Resource: w.kind.Kind}, seen.GetName(), err)
 	}
 	if err != nil {
 		return fmt.Errorf("patch metadata of %s %s: %w", w.kind.Kind, seen.GetName(), err)

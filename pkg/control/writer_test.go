@@ -39,7 +39,10 @@ type writerFixture struct {
 }
 
 func newWriterFixture() *writerFixture {
-	w := &writerFixture{API: sim.NewAPI(), consistency: control.NewConsistencyTracker(time.Now), cluster: controllertest.Cluster("demo")}
+	w := &writerFixture{
+		API: sim.NewAPI(), consistency: control.NewConsistencyTracker(time.Now),
+		cluster: controllertest.Cluster("demo"),
+	}
 	w.controls = control.New(w.Kube, w.Cells, &controllertest.Events{}, w.consistency)
 	return w
 }
@@ -190,11 +193,17 @@ func TestApplyCorrectsDrift(t *testing.T) {
 		"image":                  func(s *appsv1.StatefulSet) { s.Spec.Template.Spec.Containers[0].Image = "evil" },
 		"environment":            func(s *appsv1.StatefulSet) { s.Spec.Template.Spec.Containers[0].Env[4].Value = "x" },
 		"port gone":              func(s *appsv1.StatefulSet) { s.Spec.Template.Spec.Containers[0].Ports = nil },
-		"probe":                  func(s *appsv1.StatefulSet) { s.Spec.Template.Spec.Containers[0].ReadinessProbe.PeriodSeconds = 99 },
-		"boolean":                func(s *appsv1.StatefulSet) { *s.Spec.Template.Spec.EnableServiceLinks = true },
-		"map in a template":      func(s *appsv1.StatefulSet) { delete(s.Spec.Template.Annotations, naming.AnnotationRestartHash) },
-		"strategy":               func(s *appsv1.StatefulSet) { s.Spec.UpdateStrategy.Type = appsv1.RollingUpdateStatefulSetStrategyType },
-		"another's owner more":   func(s *appsv1.StatefulSet) { s.OwnerReferences[0].BlockOwnerDeletion = new(false) },
+		"probe": func(s *appsv1.StatefulSet) {
+			s.Spec.Template.Spec.Containers[0].ReadinessProbe.PeriodSeconds = 99
+		},
+		"boolean": func(s *appsv1.StatefulSet) { *s.Spec.Template.Spec.EnableServiceLinks = true },
+		"map in a template": func(s *appsv1.StatefulSet) {
+			delete(s.Spec.Template.Annotations, naming.AnnotationRestartHash)
+		},
+		"strategy": func(s *appsv1.StatefulSet) {
+			s.Spec.UpdateStrategy.Type = appsv1.RollingUpdateStatefulSetStrategyType
+		},
+		"another's owner more": func(s *appsv1.StatefulSet) { s.OwnerReferences[0].BlockOwnerDeletion = new(false) },
 	}
 	want, err := desired.StoreStatefulSet(w.cluster, 3, "launcher:1")
 	require.NoError(t, err)
@@ -260,11 +269,16 @@ func TestApplyToleratesAdditions(t *testing.T) {
 func TestApplyErrors(t *testing.T) {
 	gone := apierrors.NewInternalError(errors.New("etcd is gone"))
 	invalid := apierrors.NewInvalid(schema.GroupKind{Kind: "Service"}, "demo-pd", nil)
-	tests := map[string]error{"a server's error": gone, "a refusal": invalid, "forbidden": apierrors.NewForbidden(schema.GroupResource{}, "x", nil)}
+	tests := map[string]error{
+		"a server's error": gone, "a refusal": invalid,
+		"forbidden": apierrors.NewForbidden(schema.GroupResource{}, "x", nil),
+	}
 	for name, cause := range tests {
 		t.Run(name, func(t *testing.T) {
 			w := newWriterFixture()
-			w.Kube.PrependReactor("patch", "services", func(clienttesting.Action) (bool, runtime.Object, error) { return true, nil, cause })
+			w.Kube.PrependReactor("patch", "services", func(clienttesting.Action) (bool, runtime.Object, error) {
+				return true, nil, cause
+			})
 			changed, err := w.controls.ServiceControl.Apply(t.Context(), w.desiredService(), nil)
 			assert.False(t, changed)
 			require.ErrorIs(t, err, cause)
@@ -278,7 +292,9 @@ func TestApplyPassesContext(t *testing.T) {
 	w := newWriterFixture()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	w.Kube.PrependReactor("patch", "services", func(clienttesting.Action) (bool, runtime.Object, error) { return true, nil, ctx.Err() })
+	w.Kube.PrependReactor("patch", "services", func(clienttesting.Action) (bool, runtime.Object, error) {
+		return true, nil, ctx.Err()
+	})
 	_, err := w.controls.ServiceControl.Apply(ctx, w.desiredService(), nil)
 	assert.ErrorIs(t, err, context.Canceled)
 }

@@ -96,7 +96,8 @@ func handleSafely(handle func()) {
 // delays.
 func (s *Informers) watchErrorHandler(namespace string) cache.WatchErrorHandlerWithContext {
 	return func(ctx context.Context, r *cache.Reflector, err error) {
-		if s.watchFailed != nil && !apierrors.IsResourceExpired(err) && !apierrors.IsGone(err) && !errors.Is(err, io.EOF) {
+		if s.watchFailed != nil && !apierrors.IsResourceExpired(err) && !apierrors.IsGone(err) &&
+			!errors.Is(err, io.EOF) {
 			s.watchFailed(namespace)
 		}
 		cache.DefaultWatchErrorHandler(ctx, r, err)

@@ -108,7 +108,8 @@ func (s *Informers) Claim(namespace, name string) *corev1.PersistentVolumeClaim 
 
 // Claims implements observed.Source.
 func (s *Informers) Claims(namespace, cluster string) []*corev1.PersistentVolumeClaim {
-	return listByCluster[*corev1.PersistentVolumeClaim](s.Scope(namespace).Kube.Core().V1().PersistentVolumeClaims().Informer(), namespace, cluster)
+	return listByCluster[*corev1.PersistentVolumeClaim](s.Scope(
+		namespace).Kube.Core().V1().PersistentVolumeClaims().Informer(), namespace, cluster)
 }
 
 func listByCluster[T any](informer cache.SharedIndexInformer, namespace, cluster string) []T {
@@ -160,7 +161,9 @@ func (s *Informers) ClassMissing(name string) bool {
 	}
 	// Volumes that were created by hand need no StorageClass object, only a matching class name.
 	volumes, err := s.Shared.Core().V1().PersistentVolumes().Lister().List(labels.Everything())
-	return err == nil && !slices.ContainsFunc(volumes, func(v *corev1.PersistentVolume) bool { return v.Spec.StorageClassName == name && s.isBindable(v) })
+	return err == nil && !slices.ContainsFunc(volumes, func(v *corev1.PersistentVolume) bool {
+		return v.Spec.StorageClassName == name && s.isBindable(v)
+	})
 }
 
 // isBindable reports whether a volume may still be bound to a claim. This includes a volume that Kubernetes

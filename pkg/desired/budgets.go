@@ -28,13 +28,19 @@ func PodDisruptionBudgets(c *v1alpha1.CellCluster, component naming.Component) [
 		return []*policyv1.PodDisruptionBudget{disruptionBudget(c, component, naming.Workload(c.Name, component), 1)}
 	}
 	shut := disruptionBudget(c, component, naming.Workload(c.Name, component), 0)
-	shut.Spec.Selector.MatchExpressions = []metav1.LabelSelectorRequirement{{Key: naming.LabelEvictable, Operator: metav1.LabelSelectorOpDoesNotExist}}
+	shut.Spec.Selector.MatchExpressions = []metav1.LabelSelectorRequirement{{
+		Key: naming.LabelEvictable, Operator: metav1.LabelSelectorOpDoesNotExist,
+	}}
 	open := disruptionBudget(c, component, naming.EvictableBudget(c.Name), 1)
-	open.Spec.Selector.MatchExpressions = []metav1.LabelSelectorRequirement{{Key: naming.LabelEvictable, Operator: metav1.LabelSelectorOpExists}}
+	open.Spec.Selector.MatchExpressions = []metav1.LabelSelectorRequirement{{
+		Key: naming.LabelEvictable, Operator: metav1.LabelSelectorOpExists,
+	}}
 	return []*policyv1.PodDisruptionBudget{shut, open}
 }
 
-func disruptionBudget(c *v1alpha1.CellCluster, component naming.Component, name string, unavailable int32) *policyv1.PodDisruptionBudget {
+func disruptionBudget(
+	c *v1alpha1.CellCluster, component naming.Component, name string, unavailable int32,
+) *policyv1.PodDisruptionBudget {
 	limit := intstr.FromInt32(unavailable)
 	policy := unhealthyPodEvictionPolicy(c, component)
 	return &policyv1.PodDisruptionBudget{
@@ -54,7 +60,9 @@ func workloadLabel(c *v1alpha1.CellCluster, component naming.Component) map[stri
 // unhealthyPodEvictionPolicy decides when a pod that is not ready may be evicted. Its PD or store may still
 // be serving, so enough other members must be ready. Proxies hold no data, so they may always be evicted. So
 // may a single member, since Kubernetes would otherwise never evict it.
-func unhealthyPodEvictionPolicy(c *v1alpha1.CellCluster, component naming.Component) policyv1.UnhealthyPodEvictionPolicyType {
+func unhealthyPodEvictionPolicy(
+	c *v1alpha1.CellCluster, component naming.Component,
+) policyv1.UnhealthyPodEvictionPolicyType {
 	if component == naming.PD && c.Spec.PD.Replicas > 1 || component == naming.Store && c.Spec.Store.Replicas > 1 {
 		return policyv1.IfHealthyBudget
 	}

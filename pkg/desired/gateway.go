@@ -45,7 +45,9 @@ func addGateway(c *v1alpha1.CellCluster, proxy *componentParts, image string) {
 			containerPort(naming.PortMetrics, naming.MetricsPort),
 		},
 		// Go then frees memory before the container reaches its limit.
-		Env: []corev1.EnvVar{{Name: "GOMEMLIMIT", Value: strconv.FormatInt(spec.Gateway.Limits.Memory.Value()/10*9, 10)}},
+		Env: []corev1.EnvVar{{
+			Name: "GOMEMLIMIT", Value: strconv.FormatInt(spec.Gateway.Limits.Memory.Value()/10*9, 10),
+		}},
 		Resources: corev1.ResourceRequirements{
 			Requests: resourceList(spec.Gateway.Requests), Limits: resourceList(spec.Gateway.Limits),
 		},

@@ -51,7 +51,9 @@ func allObjects(t *testing.T, c *v1alpha1.CellCluster) map[string]metav1.Object 
 		add("autoscaler", autoscaler, nil)
 	}
 	add("networkpolicy", NetworkPolicy(c, "cell-system"), nil)
-	start, err := StartConfigMap(c, startplan.Membership{State: startplan.ClusterNew, Members: []startplan.PDMember{PDMember(c, 0), PDMember(c, 1)}}, nil)
+	start, err := StartConfigMap(c, startplan.Membership{
+		State: startplan.ClusterNew, Members: []startplan.PDMember{PDMember(c, 0), PDMember(c, 1)},
+	}, nil)
 	add("configmap", start, err)
 	return out
 }
@@ -95,7 +97,8 @@ func compareGolden(t *testing.T, path string, o any) {
 	}
 	want, err := os.ReadFile(path)
 	require.NoError(t, err, "run the test with -update to write it")
-	assert.Equal(t, string(want), string(have), "%s differs; if that is meant, run the test with -update and look at the difference", path)
+	assert.Equal(t, string(want), string(have),
+		"%s differs; if that is meant, run the test with -update and look at the difference", path)
 }
 
 func removeStaleGoldenFiles(t *testing.T, dir string, keep map[string]metav1.Object) {
@@ -123,7 +126,8 @@ func TestFullClusterIsComplete(t *testing.T) {
 	delete(unset, "spec.NetworkPolicy.Enabled")
 	delete(unset, "spec.Proxy.Gateway.Enabled")
 	for path, why := range unset {
-		assert.Fail(t, path+" "+why+" in testdata/golden/full/cluster.yaml; give it a value of its own and run the test with -update")
+		assert.Fail(t, path+" "+why+
+			" in testdata/golden/full/cluster.yaml; give it a value of its own and run the test with -update")
 	}
 }
 
@@ -180,7 +184,8 @@ func TestMarksOfTheClusterAreNotCopied(t *testing.T) {
 		"kustomize.toolkit.fluxcd.io/name": "shop", "helm.toolkit.fluxcd.io/name": "shop",
 	}
 	c.Annotations = map[string]string{
-		"argocd.argoproj.io/tracking-id": "shop:deepfabric.com/CellCluster:cell/demo", "meta.helm.sh/release-name": "shop",
+		"argocd.argoproj.io/tracking-id": "shop:deepfabric.com/CellCluster:cell/demo",
+		"meta.helm.sh/release-name":      "shop",
 	}
 	assert.Equal(t, unmarked, allObjects(t, c))
 }

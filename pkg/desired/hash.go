@@ -38,7 +38,8 @@ func hashEncoding(data []byte, err error) string {
 func setRestartHash(t *corev1.PodTemplateSpec) {
 	bare := *t
 	bare.Annotations = maps.Clone(t.Annotations)
-	bare.Spec.InitContainers, bare.Spec.Containers = slices.Clone(t.Spec.InitContainers), slices.Clone(t.Spec.Containers)
+	bare.Spec.InitContainers, bare.Spec.Containers = slices.Clone(t.Spec.InitContainers),
+		slices.Clone(t.Spec.Containers)
 	copyLauncherSettings(&bare, &corev1.Container{})
 	delete(bare.Annotations, naming.AnnotationHeartbeat)
 	hash := hashEncoding(json.Marshal(&bare))
@@ -79,7 +80,8 @@ func RestartHash(annotations map[string]string) string {
 // annotation alone.
 func IsUpToDate(pod, template map[string]string) bool {
 	restartedAt := template[naming.AnnotationRestartedAt]
-	return RestartHash(pod) == RestartHash(template) && (restartedAt == "" || pod[naming.AnnotationRestartedAt] == restartedAt)
+	return RestartHash(pod) == RestartHash(template) &&
+		(restartedAt == "" || pod[naming.AnnotationRestartedAt] == restartedAt)
 }
 
 // LauncherImage returns the image of the launcher in a template, or "" if there is none.
@@ -94,7 +96,8 @@ func LauncherImage(t *corev1.PodTemplateSpec) string {
 // templates differ in nothing else. This way, a new operator restarts no pods. Do not call it if a pod fails
 // because of the live image.
 func KeepLiveLauncher(want, live *corev1.PodTemplateSpec) {
-	if current := findLauncherContainer(live); current != nil && RestartHash(want.Annotations) == RestartHash(live.Annotations) {
+	if current := findLauncherContainer(live); current != nil &&
+		RestartHash(want.Annotations) == RestartHash(live.Annotations) {
 		copyLauncherSettings(want, current.DeepCopy())
 	}
 }

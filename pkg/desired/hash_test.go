@@ -43,21 +43,36 @@ func TestFieldsThatRestartPods(t *testing.T) {
 		"image of the stores": {func(c *v1alpha1.CellCluster) { c.Spec.Store.Image = "store:2" }, store},
 		"image of the proxy":  {func(c *v1alpha1.CellCluster) { c.Spec.Proxy.Image = "proxy:2" }, proxy},
 		"gateway":             {func(c *v1alpha1.CellCluster) { c.Spec.Proxy.Gateway.Enabled = new(false) }, proxy},
-		"passwords":           {func(c *v1alpha1.CellCluster) { c.Spec.Proxy.Auth = &v1alpha1.AuthSpec{SecretName: "x"} }, proxy},
-		"pull policy":         {func(c *v1alpha1.CellCluster) { c.Spec.Store.ImagePullPolicy = corev1.PullAlways }, store},
+		"passwords": {
+			func(c *v1alpha1.CellCluster) { c.Spec.Proxy.Auth = &v1alpha1.AuthSpec{SecretName: "x"} }, proxy,
+		},
+		"pull policy": {
+			func(c *v1alpha1.CellCluster) { c.Spec.Store.ImagePullPolicy = corev1.PullAlways }, store,
+		},
 		"cpu": {func(c *v1alpha1.CellCluster) {
 			c.Spec.Store.Requests = &v1alpha1.ResourceRequirement{CPU: new(resource.MustParse("1"))}
 		}, store},
 		"node selector": {func(c *v1alpha1.CellCluster) { c.Spec.PD.NodeSelector = map[string]string{"a": "b"} }, pd},
-		"tolerations":   {func(c *v1alpha1.CellCluster) { c.Spec.PD.Tolerations = []corev1.Toleration{{Key: "x"}} }, pd},
-		"environment":   {func(c *v1alpha1.CellCluster) { c.Spec.Proxy.Env = []corev1.EnvVar{{Name: "X", Value: "y"}} }, proxy},
-		"labels":        {func(c *v1alpha1.CellCluster) { c.Spec.Proxy.Labels = map[string]string{"x": "y"} }, proxy},
-		"annotations":   {func(c *v1alpha1.CellCluster) { c.Spec.Proxy.Annotations = map[string]string{"x": "y"} }, proxy},
-		"a flag":        {func(c *v1alpha1.CellCluster) { c.Spec.PD.Config.LogLevel = "debug" }, pd},
-		"grace period":  {func(c *v1alpha1.CellCluster) { c.Spec.Store.TerminationGracePeriodSeconds = new(int64(99)) }, store},
-		"take-over":     {func(c *v1alpha1.CellCluster) { c.Annotations = map[string]string{naming.AnnotationTakeOver: "a/b"} }, []naming.Component{naming.PD, naming.Store}},
-		"time zone":     {func(c *v1alpha1.CellCluster) { c.Spec.Timezone = "Asia/Shanghai" }, all},
-		"scheduler":     {func(c *v1alpha1.CellCluster) { c.Spec.SchedulerName = "cell-scheduler" }, all},
+		"tolerations": {
+			func(c *v1alpha1.CellCluster) { c.Spec.PD.Tolerations = []corev1.Toleration{{Key: "x"}} }, pd,
+		},
+		"environment": {
+			func(c *v1alpha1.CellCluster) { c.Spec.Proxy.Env = []corev1.EnvVar{{Name: "X", Value: "y"}} }, proxy,
+		},
+		"labels": {func(c *v1alpha1.CellCluster) { c.Spec.Proxy.Labels = map[string]string{"x": "y"} }, proxy},
+		"annotations": {
+			func(c *v1alpha1.CellCluster) { c.Spec.Proxy.Annotations = map[string]string{"x": "y"} }, proxy,
+		},
+		"a flag": {func(c *v1alpha1.CellCluster) { c.Spec.PD.Config.LogLevel = "debug" }, pd},
+		"grace period": {
+			func(c *v1alpha1.CellCluster) { c.Spec.Store.TerminationGracePeriodSeconds = new(int64(99)) }, store,
+		},
+		"take-over": {
+			func(c *v1alpha1.CellCluster) { c.Annotations = map[string]string{naming.AnnotationTakeOver: "a/b"} },
+			[]naming.Component{naming.PD, naming.Store},
+		},
+		"time zone": {func(c *v1alpha1.CellCluster) { c.Spec.Timezone = "Asia/Shanghai" }, all},
+		"scheduler": {func(c *v1alpha1.CellCluster) { c.Spec.SchedulerName = "cell-scheduler" }, all},
 
 		"replicas": {func(c *v1alpha1.CellCluster) {
 			c.Spec.PD.Replicas, c.Spec.Store.Replicas, c.Spec.Proxy.Replicas = 5, 9, new(int32(1))
@@ -66,7 +81,8 @@ func TestFieldsThatRestartPods(t *testing.T) {
 			c.Spec.PD.Requests, c.Spec.Store.Requests = storage("2Gi"), storage("3Gi")
 		}, nil},
 		"storage class": {func(c *v1alpha1.CellCluster) {
-			c.Spec.PD.StorageClassName, c.Spec.Store.StorageClassName, c.Spec.Proxy.StorageClassName = new("a"), new("b"), new("c")
+			c.Spec.PD.StorageClassName, c.Spec.Store.StorageClassName, c.Spec.Proxy.StorageClassName = new("a"),
+				new("b"), new("c")
 		}, nil},
 		"services": {func(c *v1alpha1.CellCluster) {
 			c.Spec.Services = []v1alpha1.Service{{Name: "proxy", Type: "NodePort"}}
@@ -76,13 +92,19 @@ func TestFieldsThatRestartPods(t *testing.T) {
 			c.Spec.PD.Failover.Enabled, c.Spec.Store.Failover.MaxFailoverCount = new(false), new(int32(9))
 		}, nil},
 		"what the operator itself goes by": {func(c *v1alpha1.CellCluster) {
-			c.Spec.PVReclaimPolicy, c.Spec.EnablePVReclaim, c.Spec.Paused = corev1.PersistentVolumeReclaimDelete, true, true
+			c.Spec.PVReclaimPolicy, c.Spec.EnablePVReclaim, c.Spec.Paused = corev1.PersistentVolumeReclaimDelete,
+				true, true
 			c.Spec.Store.EvictLeaderTimeout = duration(1)
 			c.Spec.Store.LocationLabels.Zone = "other"
 		}, nil},
-		"autoscaling": {func(c *v1alpha1.CellCluster) { c.Spec.Proxy.Autoscaling = &v1alpha1.AutoscalingSpec{MaxReplicas: 9} }, nil},
-		"metadata":    {func(c *v1alpha1.CellCluster) { c.UID, c.Labels, c.Generation = "other", map[string]string{"a": "b"}, 7 }, nil},
-		"status":      {func(c *v1alpha1.CellCluster) { c.Status.Bootstrapped, c.Status.ClusterID = true, "x" }, nil},
+		"autoscaling": {
+			func(c *v1alpha1.CellCluster) { c.Spec.Proxy.Autoscaling = &v1alpha1.AutoscalingSpec{MaxReplicas: 9} }, nil,
+		},
+		"metadata": {
+			func(c *v1alpha1.CellCluster) { c.UID, c.Labels, c.Generation = "other", map[string]string{"a": "b"}, 7 },
+			nil,
+		},
+		"status": {func(c *v1alpha1.CellCluster) { c.Status.Bootstrapped, c.Status.ClusterID = true, "x" }, nil},
 	}
 	before := restartHashes(t, smallCluster(t))
 	assert.Len(t, map[string]bool{before[naming.PD]: true, before[naming.Store]: true, before[naming.Proxy]: true}, 3)
@@ -127,7 +149,8 @@ func TestKeepLiveLauncher(t *testing.T) {
 		"a live set that is not ours":       {&corev1.PodTemplateSpec{}, "new"},
 		"a template that Kubernetes filled": {withServerDefaults(set("store:1", "old")), "old"},
 	}
-	assert.Equal(t, RestartHash(set("store:1", "old").Annotations), RestartHash(set("store:1", "new").Annotations), "the launcher's image is no part of the hash")
+	assert.Equal(t, RestartHash(set("store:1", "old").Annotations), RestartHash(set("store:1", "new").Annotations),
+		"the launcher's image is no part of the hash")
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			want := set("store:1", "new")
@@ -142,7 +165,8 @@ func TestKeepLiveLauncher(t *testing.T) {
 // Different launcher resources alone restart no pods either. The launcher of v0.1.0 had none.
 func TestKeepLiveLauncherResources(t *testing.T) {
 	want := podTemplates(t, readCluster(t, filepath.Join("testdata", "golden", "full", "cluster.yaml")))[naming.Store]
-	assert.Equal(t, want.Spec.Containers[0].Resources, findLauncherContainer(want).Resources, "a quota asks for them in every container")
+	assert.Equal(t, want.Spec.Containers[0].Resources, findLauncherContainer(want).Resources,
+		"a quota asks for them in every container")
 	assert.NotEmpty(t, findLauncherContainer(want).Resources.Limits)
 	live := want.DeepCopy()
 	findLauncherContainer(live).Resources = corev1.ResourceRequirements{}

@@ -18,7 +18,9 @@ import (
 // StartConfigMap returns the ConfigMap with the membership that PD pods start with. The membership is the
 // only input of a start that can change during a pod's life; the flags are part of the pod. The ConfigMap
 // also records the PD that is being replaced, which only the operator reads.
-func StartConfigMap(c *v1alpha1.CellCluster, membership startplan.Membership, replacement *PDReplacement) (*corev1.ConfigMap, error) {
+func StartConfigMap(
+	c *v1alpha1.CellCluster, membership startplan.Membership, replacement *PDReplacement,
+) (*corev1.ConfigMap, error) {
 	text, err := startplan.EncodeMembership(membership)
 	if err != nil {
 		return nil, fmt.Errorf("build PD's membership: %w", err)

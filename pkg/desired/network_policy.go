@@ -25,10 +25,12 @@ func NetworkPolicy(c *v1alpha1.CellCluster, operatorNamespace string) *networkin
 		ingressRule([]networkingv1.NetworkPolicyPeer{{PodSelector: &pods}}, naming.LinkPort),
 		ingressRule(spec.Clients, naming.ProxyRedisPort),
 		// Without a gateway, the operator asks the proxies at the clients' port.
-		ingressRule(operatorPeers(operatorNamespace), naming.PDClientPort, naming.GatewayProbePort, naming.ProxyRedisPort),
+		ingressRule(operatorPeers(operatorNamespace), naming.PDClientPort, naming.GatewayProbePort,
+			naming.ProxyRedisPort),
 		ingressRule([]networkingv1.NetworkPolicyPeer{{NamespaceSelector: &metav1.LabelSelector{}}}, naming.MetricsPort),
 	}
-	if service := clientService(c, naming.PD, c.Spec.PD.Service, servicePort(naming.PortClient, naming.PDClientPort)); service.Spec.Type != corev1.ServiceTypeClusterIP {
+	service := clientService(c, naming.PD, c.Spec.PD.Service, servicePort(naming.PortClient, naming.PDClientPort))
+	if service.Spec.Type != corev1.ServiceTypeClusterIP {
 		rules = append(rules, ingressRule(nil, naming.PDClientPort)) // the spec publishes PD
 	}
 	return &networkingv1.NetworkPolicy{

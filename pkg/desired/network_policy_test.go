@@ -34,14 +34,19 @@ func canReach(t *testing.T, policy *networkingv1.NetworkPolicy, who client, port
 		return selector.Matches(labels.Set(values))
 	}
 	return slices.ContainsFunc(policy.Spec.Ingress, func(rule networkingv1.NetworkPolicyIngressRule) bool {
-		opens := slices.ContainsFunc(rule.Ports, func(p networkingv1.NetworkPolicyPort) bool { return p.Port.IntVal == port })
-		return opens && (len(rule.From) == 0 || who.namespace != "" && slices.ContainsFunc(rule.From, func(peer networkingv1.NetworkPolicyPeer) bool {
-			inNamespace := who.namespace == policy.Namespace
-			if peer.NamespaceSelector != nil {
-				inNamespace = matches(peer.NamespaceSelector, map[string]string{corev1.LabelMetadataName: who.namespace})
-			}
-			return inNamespace && (peer.PodSelector == nil || matches(peer.PodSelector, who.labels))
-		}))
+		opens := slices.ContainsFunc(rule.Ports, func(p networkingv1.NetworkPolicyPort) bool {
+			return p.Port.IntVal == port
+		})
+		return opens && (len(rule.From) == 0 ||
+			who.namespace != "" && slices.ContainsFunc(rule.From, func(peer networkingv1.NetworkPolicyPeer) bool {
+				inNamespace := who.namespace == policy.Namespace
+				if peer.NamespaceSelector != nil {
+					inNamespace = matches(peer.NamespaceSelector, map[string]string{
+						corev1.LabelMetadataName: who.namespace,
+					})
+				}
+				return inNamespace && (peer.PodSelector == nil || matches(peer.PodSelector, who.labels))
+			}))
 	})
 }
 
@@ -84,7 +89,8 @@ func TestNetworkPolicy(t *testing.T) {
 			}
 		}
 	}
-	assert.ElementsMatch(t, slices.Collect(maps.Keys(reachableBy)), slices.Collect(maps.Keys(open)), "the ports of all pods")
+	assert.ElementsMatch(t, slices.Collect(maps.Keys(reachableBy)), slices.Collect(maps.Keys(open)),
+		"the ports of all pods")
 	for port := range open {
 		var got []string
 		for _, name := range everyone {
@@ -98,16 +104,20 @@ func TestNetworkPolicy(t *testing.T) {
 
 func TestNetworkPolicySettings(t *testing.T) {
 	c := smallCluster(t)
-	c.Spec.NetworkPolicy.Clients = []networkingv1.NetworkPolicyPeer{{PodSelector: &metav1.LabelSelector{MatchLabels: neighbour.labels}}}
+	c.Spec.NetworkPolicy.Clients = []networkingv1.NetworkPolicyPeer{{
+		PodSelector: &metav1.LabelSelector{MatchLabels: neighbour.labels},
+	}}
 	c.Spec.NetworkPolicy.Ingress = []networkingv1.NetworkPolicyIngressRule{ingressRule(nil, naming.MetricsPort)}
 	policy := NetworkPolicy(c, "cell-system")
 	assert.True(t, canReach(t, policy, neighbour, naming.ProxyRedisPort))
 	assert.False(t, canReach(t, policy, foreign, naming.ProxyRedisPort))
-	assert.True(t, canReach(t, policy, operator, naming.ProxyRedisPort), "the operator reads keys there if there is no gateway")
+	assert.True(t, canReach(t, policy, operator, naming.ProxyRedisPort),
+		"the operator reads keys there if there is no gateway")
 	assert.True(t, canReach(t, policy, outsider, naming.MetricsPort))
 
 	assert.False(t, canReach(t, policy, outsider, naming.PDClientPort))
-	assert.True(t, canReach(t, NetworkPolicy(c, ""), outsider, naming.PDClientPort), "the operator runs outside of Kubernetes")
+	assert.True(t, canReach(t, NetworkPolicy(c, ""), outsider, naming.PDClientPort),
+		"the operator runs outside of Kubernetes")
 	c.Spec.PD.Service = &v1alpha1.ServiceSpec{Type: "NodePort"}
 	assert.True(t, canReach(t, NetworkPolicy(c, "cell-system"), outsider, naming.PDClientPort), "the spec publishes PD")
 

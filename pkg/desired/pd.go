@@ -86,7 +86,9 @@ func pdPlan(c *v1alpha1.CellCluster) startplan.Plan {
 func encodePlan(c *v1alpha1.CellCluster, p startplan.Plan) (string, error) {
 	p.Version = startplan.PlanVersion
 	p.Cluster = c.Namespace + "/" + c.Name
-	p.Pods = []string{naming.PeerHost(c.Namespace, c.Name, naming.PD), naming.PeerHost(c.Namespace, c.Name, naming.Store)}
+	p.Pods = []string{
+		naming.PeerHost(c.Namespace, c.Name, naming.PD), naming.PeerHost(c.Namespace, c.Name, naming.Store),
+	}
 	if p.Component != naming.Proxy {
 		p.DataDir, p.StateDir = naming.DataDir, naming.StateDir
 		p.TakeOver = c.Annotations[naming.AnnotationTakeOver]

@@ -42,7 +42,9 @@ func decodePlan(t *testing.T, template *corev1.PodTemplateSpec) startplan.Plan {
 	env := template.Spec.Containers[0].Env
 	i := slices.IndexFunc(env, func(e corev1.EnvVar) bool { return e.Name == startplan.PlanVariable })
 	require.GreaterOrEqual(t, i, 0)
-	plan, err := startplan.Decode([]byte(expandLikeKubelet(env[i].Value, func(string) (string, bool) { return "EXPANDED", true })))
+	plan, err := startplan.Decode([]byte(expandLikeKubelet(env[i].Value, func(string) (string, bool) {
+		return "EXPANDED", true
+	})))
 	require.NoError(t, err)
 	return plan
 }
@@ -57,29 +59,120 @@ func TestPlanArguments(t *testing.T) {
 		set       func(*v1alpha1.CellClusterSpec)
 		want      string
 	}{
-		"pd.maxReplicas":      {naming.PD, func(s *v1alpha1.CellClusterSpec) { s.PD.Config.MaxReplicas = new(int32(5)) }, "-limit-replicas=5"},
-		"pd.maxStoreDownTime": {naming.PD, func(s *v1alpha1.CellClusterSpec) { s.PD.Config.MaxStoreDownTime = duration(90 * time.Minute) }, "-interval-store-down=5400"},
-		"pd.leaderLease":      {naming.PD, func(s *v1alpha1.CellClusterSpec) { s.PD.Config.LeaderLease = duration(1500 * time.Millisecond) }, "-interval-leader-lease=2"},
-		"pd.storageThreshold": {naming.PD, func(s *v1alpha1.CellClusterSpec) { s.PD.Config.StorageThreshold = new(int32(60)) }, "-threshold-rate-storage=60"},
-		"pd.logLevel":         {naming.PD, func(s *v1alpha1.CellClusterSpec) { s.PD.Config.LogLevel = "debug" }, "-log-level=debug"},
-		"pd.limits.leader":    {naming.PD, func(s *v1alpha1.CellClusterSpec) { s.PD.Config.Limits = &v1alpha1.PDLimits{Leader: new(int32(1))} }, "-limit-schedule-leader=1"},
-		"pd.limits.cell":      {naming.PD, func(s *v1alpha1.CellClusterSpec) { s.PD.Config.Limits = &v1alpha1.PDLimits{Cell: new(int32(0))} }, "-limit-schedule-cell=0"},
-		"pd.limits.replica":   {naming.PD, func(s *v1alpha1.CellClusterSpec) { s.PD.Config.Limits = &v1alpha1.PDLimits{Replica: new(int32(3))} }, "-limit-schedule-replica=3"},
-		"pd.extraArgs":        {naming.PD, func(s *v1alpha1.CellClusterSpec) { s.PD.ExtraArgs = []string{"-x=$(Y) $$(Z) $$"} }, "-x=$(Y) $$(Z) $$"},
+		"pd.maxReplicas": {
+			component: naming.PD, set: func(s *v1alpha1.CellClusterSpec) { s.PD.Config.MaxReplicas = new(int32(5)) },
+			want: "-limit-replicas=5",
+		},
+		"pd.maxStoreDownTime": {
+			component: naming.PD,
+			set:       func(s *v1alpha1.CellClusterSpec) { s.PD.Config.MaxStoreDownTime = duration(90 * time.Minute) },
+			want:      "-interval-store-down=5400",
+		},
+		"pd.leaderLease": {
+			component: naming.PD,
+			set: func(s *v1alpha1.CellClusterSpec) {
+				s.PD.Config.LeaderLease = duration(1500 * time.Millisecond)
+			},
+			want: "-interval-leader-lease=2",
+		},
+		"pd.storageThreshold": {
+			component: naming.PD,
+			set:       func(s *v1alpha1.CellClusterSpec) { s.PD.Config.StorageThreshold = new(int32(60)) },
+			want:      "-threshold-rate-storage=60",
+		},
+		"pd.logLevel": {
+			component: naming.PD, set: func(s *v1alpha1.CellClusterSpec) { s.PD.Config.LogLevel = "debug" },
+			want: "-log-level=debug",
+		},
+		"pd.limits.leader": {
+			component: naming.PD,
+			set: func(s *v1alpha1.CellClusterSpec) {
+				s.PD.Config.Limits = &v1alpha1.PDLimits{Leader: new(int32(1))}
+			},
+			want: "-limit-schedule-leader=1",
+		},
+		"pd.limits.cell": {
+			component: naming.PD,
+			set: func(s *v1alpha1.CellClusterSpec) {
+				s.PD.Config.Limits = &v1alpha1.PDLimits{Cell: new(int32(0))}
+			},
+			want: "-limit-schedule-cell=0",
+		},
+		"pd.limits.replica": {
+			component: naming.PD,
+			set: func(s *v1alpha1.CellClusterSpec) {
+				s.PD.Config.Limits = &v1alpha1.PDLimits{Replica: new(int32(3))}
+			},
+			want: "-limit-schedule-replica=3",
+		},
+		"pd.extraArgs": {
+			component: naming.PD,
+			set:       func(s *v1alpha1.CellClusterSpec) { s.PD.ExtraArgs = []string{"-x=$(Y) $$(Z) $$"} },
+			want:      "-x=$(Y) $$(Z) $$",
+		},
 
-		"store.syncLog, by default on": {naming.Store, func(s *v1alpha1.CellClusterSpec) {}, "-enable-sync-raftlog"},
-		"store.logLevel":               {naming.Store, func(s *v1alpha1.CellClusterSpec) { s.Store.Config.LogLevel = "warn" }, "-log-level=warn"},
-		"store.cellCapacity":           {naming.Store, func(s *v1alpha1.CellClusterSpec) { s.Store.Config.CellCapacity = new(int64(1<<30 + 1)) }, "-capacity-cell=1024"},
-		"store.storeHeartbeatInterval": {naming.Store, func(s *v1alpha1.CellClusterSpec) { s.Store.Config.StoreHeartbeatInterval = duration(9 * time.Second) }, "-interval-heartbeat-store=9"},
-		"store.cellHeartbeatInterval":  {naming.Store, func(s *v1alpha1.CellClusterSpec) { s.Store.Config.CellHeartbeatInterval = duration(time.Millisecond) }, "-interval-heartbeat-cell=1"},
-		"store.raftTickInterval":       {naming.Store, func(s *v1alpha1.CellClusterSpec) { s.Store.Config.RaftTickInterval = duration(250 * time.Millisecond) }, "-interval-raft-tick=250"},
-		"store.raftTickInterval, tiny": {naming.Store, func(s *v1alpha1.CellClusterSpec) { s.Store.Config.RaftTickInterval = duration(time.Microsecond) }, "-interval-raft-tick=1"},
-		"store.peerDownTime":           {naming.Store, func(s *v1alpha1.CellClusterSpec) { s.Store.Config.PeerDownTime = duration(time.Minute) }, "-limit-peer-down=60"},
-		"store.metrics":                {naming.Store, func(s *v1alpha1.CellClusterSpec) { s.Store.Config.Metrics = true }, "-metric-address=127.0.0.1:9121"},
-		"store.extraArgs":              {naming.Store, func(s *v1alpha1.CellClusterSpec) { s.Store.ExtraArgs = []string{"-y"} }, "-y"},
+		"store.syncLog, by default on": {
+			component: naming.Store, set: func(s *v1alpha1.CellClusterSpec) {}, want: "-enable-sync-raftlog",
+		},
+		"store.logLevel": {
+			component: naming.Store, set: func(s *v1alpha1.CellClusterSpec) { s.Store.Config.LogLevel = "warn" },
+			want: "-log-level=warn",
+		},
+		"store.cellCapacity": {
+			component: naming.Store,
+			set:       func(s *v1alpha1.CellClusterSpec) { s.Store.Config.CellCapacity = new(int64(1<<30 + 1)) },
+			want:      "-capacity-cell=1024",
+		},
+		"store.storeHeartbeatInterval": {
+			component: naming.Store,
+			set: func(s *v1alpha1.CellClusterSpec) {
+				s.Store.Config.StoreHeartbeatInterval = duration(9 * time.Second)
+			},
+			want: "-interval-heartbeat-store=9",
+		},
+		"store.cellHeartbeatInterval": {
+			component: naming.Store,
+			set: func(s *v1alpha1.CellClusterSpec) {
+				s.Store.Config.CellHeartbeatInterval = duration(time.Millisecond)
+			},
+			want: "-interval-heartbeat-cell=1",
+		},
+		"store.raftTickInterval": {
+			component: naming.Store,
+			set: func(s *v1alpha1.CellClusterSpec) {
+				s.Store.Config.RaftTickInterval = duration(250 * time.Millisecond)
+			},
+			want: "-interval-raft-tick=250",
+		},
+		"store.raftTickInterval, tiny": {
+			component: naming.Store,
+			set: func(s *v1alpha1.CellClusterSpec) {
+				s.Store.Config.RaftTickInterval = duration(time.Microsecond)
+			},
+			want: "-interval-raft-tick=1",
+		},
+		"store.peerDownTime": {
+			component: naming.Store,
+			set:       func(s *v1alpha1.CellClusterSpec) { s.Store.Config.PeerDownTime = duration(time.Minute) },
+			want:      "-limit-peer-down=60",
+		},
+		"store.metrics": {
+			component: naming.Store, set: func(s *v1alpha1.CellClusterSpec) { s.Store.Config.Metrics = true },
+			want: "-metric-address=127.0.0.1:9121",
+		},
+		"store.extraArgs": {
+			component: naming.Store, set: func(s *v1alpha1.CellClusterSpec) { s.Store.ExtraArgs = []string{"-y"} },
+			want: "-y",
+		},
 
-		"proxy.logLevel":  {naming.Proxy, func(s *v1alpha1.CellClusterSpec) { s.Proxy.Config.LogLevel = "fatal" }, "-log-level=fatal"},
-		"proxy.extraArgs": {naming.Proxy, func(s *v1alpha1.CellClusterSpec) { s.Proxy.ExtraArgs = []string{"-z"} }, "-z"},
+		"proxy.logLevel": {
+			component: naming.Proxy, set: func(s *v1alpha1.CellClusterSpec) { s.Proxy.Config.LogLevel = "fatal" },
+			want: "-log-level=fatal",
+		},
+		"proxy.extraArgs": {
+			component: naming.Proxy, set: func(s *v1alpha1.CellClusterSpec) { s.Proxy.ExtraArgs = []string{"-z"} },
+			want: "-z",
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -151,17 +244,20 @@ func TestPlanAddresses(t *testing.T) {
 	}
 
 	for component, template := range made {
-		assert.Equal(t, []string{"demo-pd-peer.ns.svc", "demo-store-peer.ns.svc"}, decodePlan(t, template).Pods, "the pods that the launcher of a %s looks for", component)
+		assert.Equal(t, []string{"demo-pd-peer.ns.svc", "demo-store-peer.ns.svc"}, decodePlan(t, template).Pods,
+			"the pods that the launcher of a %s looks for", component)
 	}
 }
 
 func TestProxyConfigFile(t *testing.T) {
 	c := smallCluster(t)
 	c.Spec.Proxy.Config = &v1alpha1.ProxyConfig{
-		LogLevel: "info", MaxRetries: new(int32(0)), RetryDuration: duration(1500 * time.Millisecond), WorkerCount: new(int32(16)), SupportCMDs: []string{"ping"},
+		LogLevel: "info", MaxRetries: new(int32(0)), RetryDuration: duration(1500 * time.Millisecond),
+		WorkerCount: new(int32(16)), SupportCMDs: []string{"ping"},
 	}
 	var config proxyConfig
-	require.NoError(t, json.Unmarshal([]byte(decodePlan(t, podTemplates(t, c)[naming.Proxy]).Files[0].Content), &config))
+	require.NoError(t,
+		json.Unmarshal([]byte(decodePlan(t, podTemplates(t, c)[naming.Proxy]).Files[0].Content), &config))
 	assert.EqualValues(t, 0, config.MaxRetries)
 	assert.EqualValues(t, 1500, config.RetryDuration, "in milliseconds")
 	assert.EqualValues(t, 16, config.WorkerCount)
@@ -200,7 +296,8 @@ func TestPingIsAlwaysSupported(t *testing.T) {
 // Fractions of a second must be rounded up, since 0 turns off a limit.
 func TestCeilSeconds(t *testing.T) {
 	for d, want := range map[time.Duration]string{
-		0: "0", time.Nanosecond: "1", 999 * time.Millisecond: "1", time.Second: "1", 1001 * time.Millisecond: "2", time.Hour: "3600",
+		0: "0", time.Nanosecond: "1", 999 * time.Millisecond: "1", time.Second: "1", 1001 * time.Millisecond: "2",
+		time.Hour: "3600",
 	} {
 		assert.Equal(t, want, ceilSeconds(d), d.String())
 	}
@@ -208,11 +305,26 @@ func TestCeilSeconds(t *testing.T) {
 
 func TestProxyDrain(t *testing.T) {
 	tests := map[int64]struct{ alone, behindGateway, gateway []string }{
-		60: {[]string{"--grace", "5s", "--max", "55s"}, []string{"--grace", "6s", "--max", "55s"}, []string{"--drain-delay=5s", "--drain=10s"}},
-		30: {[]string{"--grace", "5s", "--max", "25s"}, []string{"--grace", "6s", "--max", "25s"}, []string{"--drain-delay=5s", "--drain=10s"}},
-		12: {[]string{"--grace", "5s", "--max", "7s"}, []string{"--grace", "4s", "--max", "7s"}, []string{"--drain-delay=3s", "--drain=2s"}},
-		7:  {[]string{"--grace", "2s", "--max", "2s"}, []string{"--grace", "2s", "--max", "2s"}, []string{"--drain-delay=1s", "--drain=0s"}},
-		3:  {[]string{"--grace", "0s", "--max", "0s"}, []string{"--grace", "0s", "--max", "0s"}, []string{"--drain-delay=0s", "--drain=0s"}},
+		60: {
+			alone: []string{"--grace", "5s", "--max", "55s"}, behindGateway: []string{"--grace", "6s", "--max", "55s"},
+			gateway: []string{"--drain-delay=5s", "--drain=10s"},
+		},
+		30: {
+			alone: []string{"--grace", "5s", "--max", "25s"}, behindGateway: []string{"--grace", "6s", "--max", "25s"},
+			gateway: []string{"--drain-delay=5s", "--drain=10s"},
+		},
+		12: {
+			alone: []string{"--grace", "5s", "--max", "7s"}, behindGateway: []string{"--grace", "4s", "--max", "7s"},
+			gateway: []string{"--drain-delay=3s", "--drain=2s"},
+		},
+		7: {
+			alone: []string{"--grace", "2s", "--max", "2s"}, behindGateway: []string{"--grace", "2s", "--max", "2s"},
+			gateway: []string{"--drain-delay=1s", "--drain=0s"},
+		},
+		3: {
+			alone: []string{"--grace", "0s", "--max", "0s"}, behindGateway: []string{"--grace", "0s", "--max", "0s"},
+			gateway: []string{"--drain-delay=0s", "--drain=0s"},
+		},
 	}
 	for grace, test := range tests {
 		for _, hasGateway := range []bool{false, true} {
@@ -223,7 +335,8 @@ func TestProxyDrain(t *testing.T) {
 				want = test.behindGateway
 				assert.Subset(t, containers[1].Args, test.gateway)
 			}
-			assert.Equal(t, append([]string{"/launcher/cell-launcher", "drain", "proxy"}, want...), containers[0].Lifecycle.PreStop.Exec.Command)
+			assert.Equal(t, append([]string{"/launcher/cell-launcher", "drain", "proxy"}, want...),
+				containers[0].Lifecycle.PreStop.Exec.Command)
 		}
 	}
 }
@@ -242,7 +355,9 @@ func TestProxyWithoutGateway(t *testing.T) {
 
 func TestStartConfigMap(t *testing.T) {
 	c := smallCluster(t)
-	membership := startplan.Membership{State: startplan.ClusterExisting, Members: []startplan.PDMember{PDMember(c, 0), PDMember(c, 2)}}
+	membership := startplan.Membership{
+		State: startplan.ClusterExisting, Members: []startplan.PDMember{PDMember(c, 0), PDMember(c, 2)},
+	}
 	made, err := StartConfigMap(c, membership, nil)
 	require.NoError(t, err)
 	back, err := startplan.DecodeMembership([]byte(made.Data[startplan.MembershipKey]))

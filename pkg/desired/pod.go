@@ -21,16 +21,19 @@ func podTemplate(c *v1alpha1.CellCluster, component componentParts, launcherImag
 	volumes := append([]corev1.Volume{emptyDirVolume(naming.LauncherVolume)}, component.volumes...)
 	t := corev1.PodTemplateSpec{
 		ObjectMeta: metav1.ObjectMeta{
-			Labels: mergeMaps(component.spec.Labels, naming.Labels(c.Name, component.name), workloadLabel(c, component.name)),
+			Labels: mergeMaps(component.spec.Labels, naming.Labels(c.Name, component.name),
+				workloadLabel(c, component.name)),
 			Annotations: mergeMaps(component.spec.Annotations, map[string]string{
 				"kubectl.kubernetes.io/default-container": string(component.name),
 				// Without this annotation, cluster-autoscaler never removes a node that runs such a pod.
-				"cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes": strings.Join(emptyDirNames(volumes), ","),
+				"cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes": strings.Join(emptyDirNames(volumes),
+					","),
 			}),
 		},
 		Spec: corev1.PodSpec{
-			InitContainers:                []corev1.Container{launcherContainer(component.spec, launcherImage)},
-			Containers:                    append([]corev1.Container{componentContainer(c, component)}, component.others...),
+			InitContainers: []corev1.Container{launcherContainer(component.spec, launcherImage)},
+			Containers: append([]corev1.Container{componentContainer(c, component)},
+				component.others...),
 			Volumes:                       volumes,
 			ImagePullSecrets:              component.spec.ImagePullSecrets,
 			Affinity:                      affinityWithNodeSelector(component.spec),

@@ -53,7 +53,10 @@ func TestExpandLikeKubelet(t *testing.T) {
 }
 
 func TestEscapeVariableReferences(t *testing.T) {
-	for _, text := range []string{"", "plain", "${HOST}", "$${x}", "$(POD_NAME)", "$$(POD_NAME)", "$$$(POD_NAME)", "$$", "$$$", "$", "a$", "$(", "$)", "$(a)$$(b)$"} {
+	for _, text := range []string{
+		"", "plain", "${HOST}", "$${x}", "$(POD_NAME)", "$$(POD_NAME)", "$$$(POD_NAME)", "$$", "$$$", "$", "a$", "$(",
+		"$)", "$(a)$$(b)$",
+	} {
 		checkEscaped(t, text)
 	}
 }
@@ -68,7 +71,9 @@ func FuzzEscapeVariableReferences(f *testing.F) {
 func checkEscaped(t *testing.T, text string) {
 	t.Helper()
 	for _, defined := range []bool{true, false} {
-		got := expandLikeKubelet(escapeVariableReferences(text), func(string) (string, bool) { return "EXPANDED", defined })
+		got := expandLikeKubelet(escapeVariableReferences(text), func(string) (string, bool) {
+			return "EXPANDED", defined
+		})
 		assert.Equal(t, text, got, "literal(%q) is %q", text, escapeVariableReferences(text))
 	}
 }
@@ -116,7 +121,9 @@ func TestResourceList(t *testing.T) {
 		"storage is no volume": {&v1alpha1.ResourceRequirement{Storage: q("1Gi")}, nil},
 		"cpu alone":            {&v1alpha1.ResourceRequirement{CPU: q("100m"), Storage: q("1Gi")}, list("cpu", "100m")},
 		"memory alone":         {&v1alpha1.ResourceRequirement{Memory: q("1Gi")}, list("memory", "1Gi")},
-		"both":                 {&v1alpha1.ResourceRequirement{CPU: q("1"), Memory: q("1Gi")}, list("cpu", "1", "memory", "1Gi")},
+		"both": {
+			&v1alpha1.ResourceRequirement{CPU: q("1"), Memory: q("1Gi")}, list("cpu", "1", "memory", "1Gi"),
+		},
 	}
 	for name, test := range tests {
 		assert.Equal(t, test.want, resourceList(test.have), name)
@@ -132,7 +139,8 @@ func TestVolumeSize(t *testing.T) {
 	require.NoError(t, err)
 	claim := set.Spec.VolumeClaimTemplates[0].Spec
 	assert.Equal(t, "7Gi", claim.Resources.Requests.Storage().String())
-	assert.Equal(t, "", *claim.StorageClassName, "an empty name asks for a volume without a class, which is not the default class")
+	assert.Equal(t, "", *claim.StorageClassName,
+		"an empty name asks for a volume without a class, which is not the default class")
 	assert.Equal(t, naming.DataVolume, set.Spec.VolumeClaimTemplates[0].Name)
 }
 
@@ -160,11 +168,13 @@ func TestPodsMeetRestrictedLevel(t *testing.T) {
 		RunAsNonRoot: new(true), RunAsUser: new(int64(65532)), FSGroup: new(int64(65532)),
 		SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
 	}
-	c.Spec.PD.PodSecurityContext, c.Spec.Store.PodSecurityContext, c.Spec.Proxy.PodSecurityContext = modest, modest, modest
+	c.Spec.PD.PodSecurityContext, c.Spec.Store.PodSecurityContext, c.Spec.Proxy.PodSecurityContext = modest,
+		modest, modest
 	for component, template := range podTemplates(t, c) {
 		assert.Equal(t, modest, template.Spec.SecurityContext, component)
 		for _, v := range template.Spec.Volumes {
-			assert.True(t, v.EmptyDir != nil || v.ConfigMap != nil || v.DownwardAPI != nil, "volume %s of %s is of a kind that is forbidden", v.Name, component)
+			assert.True(t, v.EmptyDir != nil || v.ConfigMap != nil || v.DownwardAPI != nil,
+				"volume %s of %s is of a kind that is forbidden", v.Name, component)
 		}
 		for _, container := range append(template.Spec.InitContainers, template.Spec.Containers...) {
 			s := container.SecurityContext

@@ -54,8 +54,14 @@ func ProxyDeployment(c *v1alpha1.CellCluster, replicas *int32, launcherImage str
 		readiness: proxyReadinessProbe(hasGateway),
 		// A proxy may have to wait for PD before it opens its port. Only after the start is a closed port a
 		// reason to restart the proxy.
-		startup:   &corev1.Probe{ProbeHandler: openPortProbe(hasGateway), PeriodSeconds: 2, TimeoutSeconds: 2, SuccessThreshold: 1, FailureThreshold: 1800},
-		liveness:  &corev1.Probe{ProbeHandler: openPortProbe(hasGateway), PeriodSeconds: 10, TimeoutSeconds: 5, SuccessThreshold: 1, FailureThreshold: 6},
+		startup: &corev1.Probe{
+			ProbeHandler: openPortProbe(hasGateway), PeriodSeconds: 2, TimeoutSeconds: 2, SuccessThreshold: 1,
+			FailureThreshold: 1800,
+		},
+		liveness: &corev1.Probe{
+			ProbeHandler: openPortProbe(hasGateway), PeriodSeconds: 10, TimeoutSeconds: 5, SuccessThreshold: 1,
+			FailureThreshold: 6,
+		},
 		lifecycle: proxyLifecycle(c),
 	}
 	if hasGateway {
@@ -99,7 +105,9 @@ func proxyReadinessProbe(hasGateway bool) *corev1.Probe {
 // launcher connects to it.
 func openPortProbe(hasGateway bool) corev1.ProbeHandler {
 	if hasGateway {
-		return corev1.ProbeHandler{Exec: &corev1.ExecAction{Command: []string{naming.LauncherPath, "probe", "tcp", proxyLocalAddress}}}
+		return corev1.ProbeHandler{
+			Exec: &corev1.ExecAction{Command: []string{naming.LauncherPath, "probe", "tcp", proxyLocalAddress}},
+		}
 	}
 	return corev1.ProbeHandler{TCPSocket: &corev1.TCPSocketAction{Port: intstr.FromInt32(naming.ProxyRedisPort)}}
 }
@@ -179,8 +187,10 @@ func proxyPlan(c *v1alpha1.CellCluster) (startplan.Plan, error) {
 func redisCommands() []string {
 	return []string{
 		"ping", "get", "set", "setnx", "getset", "append", "strlen", "incr", "incrby", "decr", "decrby", "mget",
-		"hset", "hget", "hdel", "hexists", "hkeys", "hvals", "hgetall", "hscanget", "hlen", "hmget", "hmset", "hsetnx", "hstrlen", "hincrby",
-		"lindex", "linsert", "llen", "lpop", "lpush", "lpushx", "lrange", "lrem", "lset", "ltrim", "rpop", "rpush", "rpushx",
+		"hset", "hget", "hdel", "hexists", "hkeys", "hvals", "hgetall", "hscanget", "hlen", "hmget", "hmset", "hsetnx",
+		"hstrlen", "hincrby",
+		"lindex", "linsert", "llen", "lpop", "lpush", "lpushx", "lrange", "lrem", "lset", "ltrim", "rpop", "rpush",
+		"rpushx",
 		"sadd", "scard", "srem", "smembers", "sismember",
 		"zadd", "zcard", "zcount", "zincrby", "zlexcount", "zrange", "zrangebylex", "zrangebyscore", "zrank", "zrem",
 		"zremrangebylex", "zremrangebyrank", "zremrangebyscore", "zscore",

@@ -48,8 +48,10 @@ func TestReleasedRestartHashes(t *testing.T) {
 				again := released.DeepCopy()
 				delete(again.Annotations, naming.AnnotationRestartHash)
 				setRestartHash(again)
-				assert.Equal(t, hash, RestartHash(again.Annotations), "the hash of the template that this release wrote for %s", component)
-				if !assert.Equal(t, hash, RestartHash(template.Annotations), "an upgrade from this release would restart every %s", component) {
+				assert.Equal(t, hash, RestartHash(again.Annotations),
+					"the hash of the template that this release wrote for %s", component)
+				if !assert.Equal(t, hash, RestartHash(template.Annotations),
+					"an upgrade from this release would restart every %s", component) {
 					assert.Equal(t, released, template)
 				}
 			}

@@ -33,7 +33,9 @@ func affinityWithNodeSelector(s *v1alpha1.ComponentSpec) *corev1.Affinity {
 	if s.NodeSelectorRequired != nil && !*s.NodeSelectorRequired {
 		out.NodeAffinity.PreferredDuringSchedulingIgnoredDuringExecution = append(
 			out.NodeAffinity.PreferredDuringSchedulingIgnoredDuringExecution,
-			corev1.PreferredSchedulingTerm{Weight: preferenceWeight, Preference: corev1.NodeSelectorTerm{MatchExpressions: expressions}})
+			corev1.PreferredSchedulingTerm{
+				Weight: preferenceWeight, Preference: corev1.NodeSelectorTerm{MatchExpressions: expressions},
+			})
 		return out
 	}
 	required := out.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution
@@ -43,7 +45,8 @@ func affinityWithNodeSelector(s *v1alpha1.ComponentSpec) *corev1.Affinity {
 	}
 	// Terms are ORed, so every term needs the selector.
 	for i := range required.NodeSelectorTerms {
-		required.NodeSelectorTerms[i].MatchExpressions = append(required.NodeSelectorTerms[i].MatchExpressions, expressions...)
+		required.NodeSelectorTerms[i].MatchExpressions = append(required.NodeSelectorTerms[i].MatchExpressions,
+			expressions...)
 	}
 	return out
 }
@@ -65,11 +68,15 @@ func nodeSelectorRequirements(labels map[string]string) []corev1.NodeSelectorReq
 
 // spreadConstraints returns the user's constraints. Without any, pods are spread evenly over the topology
 // keys as far as possible.
-func spreadConstraints(c *v1alpha1.CellCluster, name naming.Component, s *v1alpha1.ComponentSpec) []corev1.TopologySpreadConstraint {
+func spreadConstraints(
+	c *v1alpha1.CellCluster, name naming.Component, s *v1alpha1.ComponentSpec,
+) []corev1.TopologySpreadConstraint {
 	own := s.TopologySpreadConstraints
 	if len(own) == 0 {
 		for _, key := range topologyKeys(c, name) {
-			own = append(own, corev1.TopologySpreadConstraint{MaxSkew: 1, TopologyKey: key, WhenUnsatisfiable: corev1.ScheduleAnyway})
+			own = append(own, corev1.TopologySpreadConstraint{
+				MaxSkew: 1, TopologyKey: key, WhenUnsatisfiable: corev1.ScheduleAnyway,
+			})
 		}
 	}
 	out := make([]corev1.TopologySpreadConstraint, 0, len(own))

@@ -27,13 +27,17 @@ func required(terms ...[]corev1.NodeSelectorRequirement) *corev1.NodeAffinity {
 }
 
 func preferred(weight int32, expressions ...corev1.NodeSelectorRequirement) corev1.PreferredSchedulingTerm {
-	return corev1.PreferredSchedulingTerm{Weight: weight, Preference: corev1.NodeSelectorTerm{MatchExpressions: expressions}}
+	return corev1.PreferredSchedulingTerm{
+		Weight: weight, Preference: corev1.NodeSelectorTerm{MatchExpressions: expressions},
+	}
 }
 
 type requirements = []corev1.NodeSelectorRequirement
 
 func TestAffinityWithNodeSelector(t *testing.T) {
-	antiAffinity := &corev1.PodAntiAffinity{RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{{TopologyKey: "host"}}}
+	antiAffinity := &corev1.PodAntiAffinity{
+		RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{{TopologyKey: "host"}},
+	}
 	tests := map[string]struct {
 		spec v1alpha1.ComponentSpec
 		want *corev1.Affinity
@@ -51,7 +55,9 @@ func TestAffinityWithNodeSelector(t *testing.T) {
 			&corev1.Affinity{NodeAffinity: required(requirements{in("disk", "ssd")})},
 		},
 		"keys are sorted": {
-			v1alpha1.ComponentSpec{NodeSelector: map[string]string{"z": "1", "a": "2", "m": "3"}, NodeSelectorRequired: new(true)},
+			v1alpha1.ComponentSpec{
+				NodeSelector: map[string]string{"z": "1", "a": "2", "m": "3"}, NodeSelectorRequired: new(true),
+			},
 			&corev1.Affinity{NodeAffinity: required(requirements{in("a", "2"), in("m", "3"), in("z", "1")})},
 		},
 		"a list of values": {
@@ -65,26 +71,38 @@ func TestAffinityWithNodeSelector(t *testing.T) {
 		"a preference": {
 			v1alpha1.ComponentSpec{NodeSelector: map[string]string{"disk": "ssd"}, NodeSelectorRequired: new(false)},
 			&corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{
-				PreferredDuringSchedulingIgnoredDuringExecution: []corev1.PreferredSchedulingTerm{preferred(100, in("disk", "ssd"))},
+				PreferredDuringSchedulingIgnoredDuringExecution: []corev1.PreferredSchedulingTerm{
+					preferred(100, in("disk", "ssd")),
+				},
 			}},
 		},
 		"a preference beside the user's": {
 			v1alpha1.ComponentSpec{
 				NodeSelector: map[string]string{"disk": "ssd"}, NodeSelectorRequired: new(false),
 				Affinity: &corev1.Affinity{PodAntiAffinity: antiAffinity, NodeAffinity: &corev1.NodeAffinity{
-					PreferredDuringSchedulingIgnoredDuringExecution: []corev1.PreferredSchedulingTerm{preferred(1, in("x", "y"))},
+					PreferredDuringSchedulingIgnoredDuringExecution: []corev1.PreferredSchedulingTerm{
+						preferred(1, in("x", "y")),
+					},
 				}},
 			},
 			&corev1.Affinity{PodAntiAffinity: antiAffinity, NodeAffinity: &corev1.NodeAffinity{
-				PreferredDuringSchedulingIgnoredDuringExecution: []corev1.PreferredSchedulingTerm{preferred(1, in("x", "y")), preferred(100, in("disk", "ssd"))},
+				PreferredDuringSchedulingIgnoredDuringExecution: []corev1.PreferredSchedulingTerm{
+					preferred(1, in("x", "y")), preferred(100, in("disk", "ssd")),
+				},
 			}},
 		},
 		"each of the user's alternatives gets the selector": {
 			v1alpha1.ComponentSpec{
 				NodeSelector: map[string]string{"disk": "ssd"},
-				Affinity:     &corev1.Affinity{NodeAffinity: required(requirements{in("a", "1")}, requirements{in("b", "2")})},
+				Affinity: &corev1.Affinity{
+					NodeAffinity: required(requirements{in("a", "1")}, requirements{in("b", "2")}),
+				},
 			},
-			&corev1.Affinity{NodeAffinity: required(requirements{in("a", "1"), in("disk", "ssd")}, requirements{in("b", "2"), in("disk", "ssd")})},
+			&corev1.Affinity{
+				NodeAffinity: required(requirements{in("a", "1"), in("disk", "ssd")}, requirements{
+					in("b", "2"), in("disk", "ssd"),
+				}),
+			},
 		},
 	}
 	for name, test := range tests {
@@ -100,7 +118,8 @@ func TestSpreadOverTopologyKeys(t *testing.T) {
 	c := &v1alpha1.CellCluster{ObjectMeta: metav1.ObjectMeta{Name: "demo"}}
 	c.Spec.PD.TopologyKeys, c.Spec.Store.TopologyKeys = []string{"rack"}, []string{"room", "rack"}
 	for component, want := range map[naming.Component][]string{
-		naming.PD: {"rack"}, naming.Store: {"room", "rack"}, naming.Proxy: {corev1.LabelTopologyZone, corev1.LabelHostname},
+		naming.PD: {"rack"}, naming.Store: {"room", "rack"},
+		naming.Proxy: {corev1.LabelTopologyZone, corev1.LabelHostname},
 	} {
 		var keys []string
 		for _, constraint := range spreadConstraints(c, component, &v1alpha1.ComponentSpec{}) {
@@ -122,13 +141,23 @@ func TestSpreadConstraints(t *testing.T) {
 		"by default over zones and nodes, if there are enough": {
 			nil,
 			[]corev1.TopologySpreadConstraint{
-				{MaxSkew: 1, TopologyKey: "topology.kubernetes.io/zone", WhenUnsatisfiable: corev1.ScheduleAnyway, LabelSelector: own},
-				{MaxSkew: 1, TopologyKey: "kubernetes.io/hostname", WhenUnsatisfiable: corev1.ScheduleAnyway, LabelSelector: own},
+				{
+					MaxSkew: 1, TopologyKey: "topology.kubernetes.io/zone", WhenUnsatisfiable: corev1.ScheduleAnyway,
+					LabelSelector: own,
+				},
+				{
+					MaxSkew: 1, TopologyKey: "kubernetes.io/hostname", WhenUnsatisfiable: corev1.ScheduleAnyway,
+					LabelSelector: own,
+				},
 			},
 		},
 		"the user's replace them and get a selector": {
-			[]corev1.TopologySpreadConstraint{{MaxSkew: 2, TopologyKey: "rack", WhenUnsatisfiable: corev1.DoNotSchedule}},
-			[]corev1.TopologySpreadConstraint{{MaxSkew: 2, TopologyKey: "rack", WhenUnsatisfiable: corev1.DoNotSchedule, LabelSelector: own}},
+			[]corev1.TopologySpreadConstraint{{
+				MaxSkew: 2, TopologyKey: "rack", WhenUnsatisfiable: corev1.DoNotSchedule,
+			}},
+			[]corev1.TopologySpreadConstraint{{
+				MaxSkew: 2, TopologyKey: "rack", WhenUnsatisfiable: corev1.DoNotSchedule, LabelSelector: own,
+			}},
 		},
 		"the user's own selector stays": {
 			[]corev1.TopologySpreadConstraint{{MaxSkew: 1, TopologyKey: "rack", LabelSelector: other}},

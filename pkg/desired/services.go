@@ -44,7 +44,9 @@ func peerService(c *v1alpha1.CellCluster, component naming.Component) *corev1.Se
 	}
 }
 
-func clientService(c *v1alpha1.CellCluster, component naming.Component, s *v1alpha1.ServiceSpec, ports ...corev1.ServicePort) *corev1.Service {
+func clientService(
+	c *v1alpha1.CellCluster, component naming.Component, s *v1alpha1.ServiceSpec, ports ...corev1.ServicePort,
+) *corev1.Service {
 	if s == nil {
 		s = &v1alpha1.ServiceSpec{}
 	}
@@ -85,5 +87,7 @@ func serviceType(c *v1alpha1.CellCluster, component naming.Component, s *v1alpha
 }
 
 func servicePort(name string, number int32) corev1.ServicePort {
-	return corev1.ServicePort{Name: name, Port: number, TargetPort: intstr.FromString(name), Protocol: corev1.ProtocolTCP}
+	return corev1.ServicePort{
+		Name: name, Port: number, TargetPort: intstr.FromString(name), Protocol: corev1.ProtocolTCP,
+	}
 }

@@ -41,12 +41,25 @@ func TestServiceType(t *testing.T) {
 		own      *v1alpha1.ServiceSpec
 		want     corev1.ServiceType
 	}{
-		"by default":                     {nil, nil, corev1.ServiceTypeClusterIP},
-		"by the list":                    {[]v1alpha1.Service{{Name: "proxy", Type: "NodePort"}}, nil, corev1.ServiceTypeNodePort},
-		"another's entry":                {[]v1alpha1.Service{{Name: "pd", Type: "NodePort"}}, nil, corev1.ServiceTypeClusterIP},
-		"the list, if the own is empty":  {[]v1alpha1.Service{{Name: "proxy", Type: "NodePort"}}, &v1alpha1.ServiceSpec{}, corev1.ServiceTypeNodePort},
-		"the own wins":                   {[]v1alpha1.Service{{Name: "proxy", Type: "NodePort"}}, &v1alpha1.ServiceSpec{Type: "LoadBalancer"}, corev1.ServiceTypeLoadBalancer},
-		"the own wins as ClusterIP also": {[]v1alpha1.Service{{Name: "proxy", Type: "NodePort"}}, &v1alpha1.ServiceSpec{Type: "ClusterIP"}, corev1.ServiceTypeClusterIP},
+		"by default": {want: corev1.ServiceTypeClusterIP},
+		"by the list": {
+			services: []v1alpha1.Service{{Name: "proxy", Type: "NodePort"}}, want: corev1.ServiceTypeNodePort,
+		},
+		"another's entry": {
+			services: []v1alpha1.Service{{Name: "pd", Type: "NodePort"}}, want: corev1.ServiceTypeClusterIP,
+		},
+		"the list, if the own is empty": {
+			services: []v1alpha1.Service{{Name: "proxy", Type: "NodePort"}}, own: &v1alpha1.ServiceSpec{},
+			want: corev1.ServiceTypeNodePort,
+		},
+		"the own wins": {
+			services: []v1alpha1.Service{{Name: "proxy", Type: "NodePort"}},
+			own:      &v1alpha1.ServiceSpec{Type: "LoadBalancer"}, want: corev1.ServiceTypeLoadBalancer,
+		},
+		"the own wins as ClusterIP also": {
+			services: []v1alpha1.Service{{Name: "proxy", Type: "NodePort"}},
+			own:      &v1alpha1.ServiceSpec{Type: "ClusterIP"}, want: corev1.ServiceTypeClusterIP,
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -108,7 +121,8 @@ func TestPeerServices(t *testing.T) {
 	require.NoError(t, err)
 	assert.Nil(t, proxy.Spec.Replicas, "an autoscaler chooses")
 	for component, spec := range map[naming.Component]corev1.PodSpec{
-		naming.PD: pd.Spec.Template.Spec, naming.Store: store.Spec.Template.Spec, naming.Proxy: proxy.Spec.Template.Spec,
+		naming.PD: pd.Spec.Template.Spec, naming.Store: store.Spec.Template.Spec,
+		naming.Proxy: proxy.Spec.Template.Spec,
 	} {
 		ports := map[string]int32{}
 		for _, container := range spec.Containers {
@@ -125,17 +139,21 @@ func TestPeerServices(t *testing.T) {
 }
 
 func TestPodDisruptionBudgets(t *testing.T) {
-	for component, unhealthy := range map[naming.Component]string{naming.PD: "IfHealthyBudget", naming.Proxy: "AlwaysAllow"} {
+	for component, unhealthy := range map[naming.Component]string{
+		naming.PD: "IfHealthyBudget", naming.Proxy: "AlwaysAllow",
+	} {
 		budgets := PodDisruptionBudgets(smallCluster(t), component)
 		require.Len(t, budgets, 1)
 		assert.Equal(t, 1, budgets[0].Spec.MaxUnavailable.IntValue())
-		assert.Equal(t, map[string]string{naming.LabelWorkload: "demo-" + string(component)}, budgets[0].Spec.Selector.MatchLabels)
+		assert.Equal(t, map[string]string{naming.LabelWorkload: "demo-" + string(component)},
+			budgets[0].Spec.Selector.MatchLabels)
 		assert.EqualValues(t, unhealthy, *budgets[0].Spec.UnhealthyPodEvictionPolicy)
 	}
 	single := smallCluster(t)
 	single.Spec.PD.Replicas, single.Spec.Store.Replicas = 1, 1
 	for _, b := range append(PodDisruptionBudgets(single, naming.PD), PodDisruptionBudgets(single, naming.Store)...) {
-		assert.EqualValues(t, "AlwaysAllow", *b.Spec.UnhealthyPodEvictionPolicy, "%s: Kubernetes would never let a single broken pod go", b.Name)
+		assert.EqualValues(t, "AlwaysAllow", *b.Spec.UnhealthyPodEvictionPolicy,
+			"%s: Kubernetes would never let a single broken pod go", b.Name)
 	}
 }
 

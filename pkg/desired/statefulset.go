@@ -23,7 +23,9 @@ const revisionHistory = 3
 // statefulSet returns the StatefulSet of a component with volumes. Its pods start in parallel, and only the
 // operator restarts them. With OnDelete, the operator can restart pods in any order, such as broken pods
 // first and the PD leader last. A partition could not do that.
-func statefulSet(c *v1alpha1.CellCluster, component componentParts, replicas int32, launcherImage string) *appsv1.StatefulSet {
+func statefulSet(
+	c *v1alpha1.CellCluster, component componentParts, replicas int32, launcherImage string,
+) *appsv1.StatefulSet {
 	history := int32(revisionHistory)
 	return &appsv1.StatefulSet{
 		ObjectMeta: objectMeta(c, naming.Workload(c.Name, component.name), component.name),

@@ -34,7 +34,9 @@ func StoreStatefulSet(c *v1alpha1.CellCluster, replicas int32, launcherImage str
 		},
 		readiness:    storeReadinessProbe(),
 		storageClass: c.Spec.Store.StorageClassName,
-		annotations:  map[string]string{naming.AnnotationHeartbeat: c.Spec.Store.Config.StoreHeartbeatInterval.Duration.String()},
+		annotations: map[string]string{
+			naming.AnnotationHeartbeat: c.Spec.Store.Config.StoreHeartbeatInterval.Duration.String(),
+		},
 	}
 	if c.Spec.Store.Config.Metrics {
 		parts.ports = append(parts.ports, containerPort(naming.PortMetrics, naming.MetricsPort))
@@ -78,7 +80,8 @@ func storePlan(c *v1alpha1.CellCluster) startplan.Plan {
 		"-interval-heartbeat-cell=" + ceilSeconds(config.CellHeartbeatInterval.Duration),
 		fmt.Sprintf("-interval-raft-tick=%d", max(config.RaftTickInterval.Milliseconds(), 1)),
 		"-limit-peer-down=" + ceilSeconds(config.PeerDownTime.Duration),
-		"-capacity-cell=" + strconv.FormatInt(*config.CellCapacity>>20, 10), // in MiB; the raft log is truncated at this size, too
+		// In MiB; the raft log is truncated at this size, too.
+		"-capacity-cell=" + strconv.FormatInt(*config.CellCapacity>>20, 10),
 		"-log-level=" + string(config.LogLevel),
 	}
 	if *config.SyncLog {

@@ -20,14 +20,17 @@ import (
 
 // ApplyServicesAndBudgets applies a component's Services and disruption budgets. This disrupts nothing, so it
 // never has to wait.
-func ApplyServicesAndBudgets(ctx context.Context, c *observed.Cluster, component naming.Component, controls *control.Controls) error {
+func ApplyServicesAndBudgets(
+	ctx context.Context, c *observed.Cluster, component naming.Component, controls *control.Controls,
+) error {
 	var errs []error
 	// recordResult collects errors and records an event for each change. For a new component, the event about
 	// its StatefulSet or Deployment is enough.
 	recordResult := func(kind, name string, changed bool, err error) {
 		errs = append(errs, err)
 		if changed && c.HasWorkload(component) {
-			controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, EventApplied, "Updated %s %s to match the spec", kind, name)
+			controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, EventApplied,
+				"Updated %s %s to match the spec", kind, name)
 		}
 	}
 	for _, s := range desired.Services(c.Object, component) {
@@ -43,7 +46,10 @@ func ApplyServicesAndBudgets(ctx context.Context, c *observed.Cluster, component
 
 // ApplyStatefulSet applies a StatefulSet and records an event if it creates one or starts a rollout.
 // Immutable fields keep their values.
-func ApplyStatefulSet(ctx context.Context, c *observed.Cluster, s *observed.MemberSet, want *appsv1.StatefulSet, controls *control.Controls) error {
+func ApplyStatefulSet(
+	ctx context.Context, c *observed.Cluster, s *observed.MemberSet, want *appsv1.StatefulSet,
+	controls *control.Controls,
+) error {
 	if s.StatefulSet != nil {
 		if !s.IsSuspended() { // it has no pods that a new launcher would restart
 			KeepWorkingLauncher(&want.Spec.Template, &s.StatefulSet.Spec.Template, s.Pods())
@@ -54,11 +60,13 @@ func ApplyStatefulSet(ctx context.Context, c *observed.Cluster, s *observed.Memb
 		return err
 	}
 	if s.StatefulSet == nil {
-		controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, EventCreated, "Created StatefulSet %s, scaled to %d", want.Name, *want.Spec.Replicas)
+		controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, EventCreated,
+			"Created StatefulSet %s, scaled to %d", want.Name, *want.Spec.Replicas)
 		return nil
 	}
 	if s.IsSuspended() {
-		controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonScaling, "Scaled StatefulSet %s from 0 to %d", want.Name, *want.Spec.Replicas)
+		controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonScaling,
+			"Scaled StatefulSet %s from 0 to %d", want.Name, *want.Spec.Replicas)
 		return nil
 	}
 	RecordRolloutEvent(c, s.Component, &want.Spec.Template, &s.StatefulSet.Spec.Template, controls)
@@ -87,9 +95,12 @@ func (t *Turn) Resize(ctx context.Context, s *observed.MemberSet, replicas int32
 }
 
 // RecordRolloutEvent records an event if the new template restarts pods.
-func RecordRolloutEvent(c *observed.Cluster, component naming.Component, want, live *corev1.PodTemplateSpec, controls *control.Controls) {
+func RecordRolloutEvent(
+	c *observed.Cluster, component naming.Component, want, live *corev1.PodTemplateSpec, controls *control.Controls,
+) {
 	if needsRestart(want, live) {
-		controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonRollingUpdate, "Started rolling out the new %s spec", component)
+		controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonRollingUpdate,
+			"Started rolling out the new %s spec", component)
 	}
 }
 
@@ -112,7 +123,8 @@ func keepClaimTemplates(want, live *appsv1.StatefulSet) {
 	for i := range want.Spec.VolumeClaimTemplates {
 		if i < len(live.Spec.VolumeClaimTemplates) {
 			asked, has := &want.Spec.VolumeClaimTemplates[i], &live.Spec.VolumeClaimTemplates[i]
-			asked.Annotations, asked.Spec.Resources, asked.Spec.StorageClassName = has.Annotations, has.Spec.Resources, has.Spec.StorageClassName
+			asked.Annotations, asked.Spec.Resources, asked.Spec.StorageClassName = has.Annotations, has.Spec.Resources,
+				has.Spec.StorageClassName
 		}
 	}
 }

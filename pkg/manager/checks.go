@@ -22,7 +22,8 @@ func VolumeStays(_ *observed.Cluster, m *observed.Member) error {
 	if !m.ClaimDeletedByUser() {
 		return nil
 	}
-	return fmt.Errorf("volume claim %s has been deleted, so its data would be lost with the pod; the member must be replaced first", m.Claim.Name)
+	return fmt.Errorf("volume claim %s has been deleted, so its data would be lost with the pod; "+
+		"the member must be replaced first", m.Claim.Name)
 }
 
 // CanReschedule requires that a member's pod could start again once stopped.

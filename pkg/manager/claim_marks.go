@@ -26,7 +26,9 @@ func FirstBlockedOrdinal(s *observed.MemberSet, have, want int32) int32 {
 // MarkClaim records on a member's claim that the member leaves, and its ID. This happens before anything that
 // cannot be undone, so that a crash in between cannot lose the mark. The annotation is either AnnotationRetired,
 // for a removal, or AnnotationReplacing.
-func MarkClaim(ctx context.Context, controls *control.Controls, m *observed.Member, annotation string, id uint64) error {
+func MarkClaim(
+	ctx context.Context, controls *control.Controls, m *observed.Member, annotation string, id uint64,
+) error {
 	if m.Claim == nil || m.IsRetired() {
 		return nil
 	}
@@ -42,6 +44,10 @@ func UnmarkClaim(ctx context.Context, controls *control.Controls, m *observed.Me
 	return annotateClaim(ctx, controls, m, naming.AnnotationReplacing, nil)
 }
 
-func annotateClaim(ctx context.Context, controls *control.Controls, m *observed.Member, annotation string, value *string) error {
-	return controls.PVCControl.PatchMetadata(ctx, m.Claim, control.Metadata{IfUnchanged: true, Annotations: map[string]*string{annotation: value}})
+func annotateClaim(
+	ctx context.Context, controls *control.Controls, m *observed.Member, annotation string, value *string,
+) error {
+	return controls.PVCControl.PatchMetadata(ctx, m.Claim, control.Metadata{
+		IfUnchanged: true, Annotations: map[string]*string{annotation: value},
+	})
 }

@@ -81,8 +81,10 @@ func TestAdvanceRunsFirstOperation(t *testing.T) {
 		again      bool
 		err        error
 	}{
-		"nothing to do":                   {[]*fakeOperation{nothing(), nothing()}, []int{0, 0}, "", false, nil},
-		"the first goes":                  {[]*fakeOperation{nothing(), does(), does()}, []int{0, 1, 0}, "doing", true, nil},
+		"nothing to do": {[]*fakeOperation{nothing(), nothing()}, []int{0, 0}, "", false, nil},
+		"the first goes": {
+			[]*fakeOperation{nothing(), does(), does()}, []int{0, 1, 0}, "doing", true, nil,
+		},
 		"one that waits holds the others": {[]*fakeOperation{waits(), does()}, []int{0, 0}, "waiting", true, nil},
 		"a failure is told":               {[]*fakeOperation{failing, does()}, []int{1, 0}, "doing", true, failing.err},
 	}
@@ -93,7 +95,9 @@ func TestAdvanceRunsFirstOperation(t *testing.T) {
 				operations = append(operations, o.operation())
 			}
 			var r Result
-			c := &observed.Cluster{Object: &v1alpha1.CellCluster{Status: v1alpha1.CellClusterStatus{Bootstrapped: true}}}
+			c := &observed.Cluster{
+				Object: &v1alpha1.CellCluster{Status: v1alpha1.CellClusterStatus{Bootstrapped: true}},
+			}
 			require.ErrorIs(t, Advance(t.Context(), nil, c, operations, &r), test.err)
 			for i, o := range test.operations {
 				assert.Equal(t, test.acts[i], o.acted, "operation %d", i)

@@ -26,8 +26,8 @@ type Operation struct {
 	Name string
 	Procedure
 	Conditions
-	// Voluntary means that the operation begins only when spec.updatePolicy allows it. Until then, others have their turn.
-	// Steps after the point of no return belong in a separate operation that is not voluntary.
+	// Voluntary means that the operation begins only when spec.updatePolicy allows it. Until then, others have their
+	// turn. Steps after the point of no return belong in a separate operation that is not voluntary.
 	Voluntary bool
 }
 
@@ -126,8 +126,8 @@ type Step struct {
 	Obstacle string
 }
 
-// BlockedBy records why the step does not go on yet, unless why is nil. A step that acts may still be held up before its
-// point of no return.
+// BlockedBy records why the step does not go on yet, unless why is nil. A step that acts may still be held up before
+// its point of no return.
 func (s *Step) BlockedBy(why error) *Step {
 	if why == nil {
 		return s
@@ -211,8 +211,8 @@ func (o *Operation) Decide(c *observed.Cluster) *Step {
 	return step
 }
 
-// Unmet returns why a step does not go on: its obstacle, and each condition of the operation that does not hold now. Of a
-// step that acts, these are the conditions that must hold before its point of no return.
+// Unmet returns why a step does not go on: its obstacle, and each condition of the operation that does not hold now. Of
+// a step that acts, these are the conditions that must hold before its point of no return.
 func (o *Operation) Unmet(c *observed.Cluster, s *Step) []string {
 	checks := o.Start
 	if m := s.Member; m != nil && (m.Store != nil || m.PD != nil) { // the others are about what PD knows of the member

@@ -39,9 +39,9 @@ func canRepair(c *observed.Cluster, s *observed.MemberSet, m *observed.Member) b
 	return (m.HasOldSpec || needsCorrectedLauncher(s, m.Pod)) && MayNeedNewSpec(c, m.Pod) && !m.ClaimTerminating()
 }
 
-// MayNeedNewSpec reports whether a pod is broken and a new spec may repair it. While spec.updatePolicy holds that spec back,
-// this must be more than a guess: the pod has never been ready, or keeps crashing. Otherwise a node that is away for a
-// while would roll out what nobody has approved.
+// MayNeedNewSpec reports whether a pod is broken and a new spec may repair it. While spec.updatePolicy holds that spec
+// back, this must be more than a guess: the pod has never been ready, or keeps crashing. Otherwise a node that is away
+// for a while would roll out what nobody has approved.
 func MayNeedNewSpec(c *observed.Cluster, p *corev1.Pod) bool {
 	if !observed.IsPodBroken(p, c.Now) {
 		return false
@@ -86,11 +86,13 @@ func unprovenPod(c *observed.Cluster, s *observed.MemberSet) string {
 		return missing[0].Name
 	}
 	for _, m := range s.WithPods() {
-		if observed.IsPodReady(m.Pod) || observed.HasLostReadiness(m.Pod) || m.Pod.DeletionTimestamp == nil && m.HasOldSpec {
+		if observed.IsPodReady(m.Pod) || observed.HasLostReadiness(m.Pod) ||
+			m.Pod.DeletionTimestamp == nil && m.HasOldSpec {
 			continue
 		}
 		// Without a quorum a PD can only run, whatever its spec. The next restart may bring the quorum back.
-		if s.Component == naming.PD && !c.IsPDAvailable() && !observed.IsRecovering(m.Pod, c.Now) && !observed.StartedAt(m.Pod).IsZero() {
+		if s.Component == naming.PD && !c.IsPDAvailable() && !observed.IsRecovering(m.Pod, c.Now) &&
+			!observed.StartedAt(m.Pod).IsZero() {
 			continue
 		}
 		return m.Name
@@ -118,7 +120,8 @@ func currentSpecFails(c *observed.Cluster, s *observed.MemberSet) bool {
 // canRecover reports whether a pod that used to work may recover with the spec that it has, for example after
 // a crash or when its node returns. A pod that keeps crashing or has not been ready for long will not.
 func canRecover(p *corev1.Pod, now time.Time) bool {
-	return observed.HasLostReadiness(p) && observed.NotReadyFor(p, now) <= recoveryTimeout && observed.RestartCount(p) < crashLimit
+	return observed.HasLostReadiness(p) && observed.NotReadyFor(p, now) <= recoveryTimeout &&
+		observed.RestartCount(p) < crashLimit
 }
 
 const (
@@ -130,7 +133,9 @@ const (
 // another one. A different launcher image alone does not make a pod outdated.
 func needsCorrectedLauncher(s *observed.MemberSet, p *corev1.Pod) bool {
 	return s.StatefulSet != nil && observed.IsLauncherFailing(p) &&
-		desired.LauncherImage(&corev1.PodTemplateSpec{Spec: p.Spec}) != desired.LauncherImage(&s.StatefulSet.Spec.Template)
+		desired.LauncherImage(&corev1.PodTemplateSpec{
+			Spec: p.Spec,
+		}) != desired.LauncherImage(&s.StatefulSet.Spec.Template)
 }
 
 // reportRepairObstacles reports which pods wait to restart with the current spec, and why.
@@ -148,7 +153,9 @@ func reportRepairObstacles(r *Result, c *observed.Cluster, s *observed.MemberSet
 
 // RepairBrokenPods restarts the pod that DecideRepair picks. If there is none, it reports which broken pods
 // wait.
-func RepairBrokenPods(ctx context.Context, c *observed.Cluster, s *observed.MemberSet, controls *control.Controls, r *Result) error {
+func RepairBrokenPods(
+	ctx context.Context, c *observed.Cluster, s *observed.MemberSet, controls *control.Controls, r *Result,
+) error {
 	m := DecideRepair(c, s)
 	if m == nil {
 		reportRepairObstacles(r, c, s)
@@ -159,6 +166,7 @@ func RepairBrokenPods(ctx context.Context, c *observed.Cluster, s *observed.Memb
 	if err := RestartPod(ctx, controls, m); err != nil {
 		return fmt.Errorf("repair pod: %w", err)
 	}
-	controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonRepairing, "Restarted pod %s with the corrected spec, since it was not ready", m.Name)
+	controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonRepairing,
+		"Restarted pod %s with the corrected spec, since it was not ready", m.Name)
 	return nil
 }

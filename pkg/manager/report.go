@@ -34,7 +34,8 @@ func ReportPods(r *Result, component naming.Component, pods []*corev1.Pod, want 
 	if ready >= want {
 		return
 	}
-	r.AddWait(v1alpha1.ReasonWaitingForPods, "%d of %d %s pods are ready%s", ready, want, component, joinNames(", waiting for ", starting))
+	r.AddWait(v1alpha1.ReasonWaitingForPods, "%d of %d %s pods are ready%s", ready, want, component,
+		joinNames(", waiting for ", starting))
 }
 
 // unexplainedGracePeriod is how long a pod may be missing without a known reason. The operator looks for a
@@ -56,7 +57,8 @@ func ReportUncreatedPod(r *Result, c *observed.Cluster, component naming.Compone
 	case s.Message != "" && s.IsOverdue(c.Now):
 		r.AddProblem(v1alpha1.ReasonPodRefused, "Kubernetes refuses to create %s: %s", pod, s.Message)
 	case c.Now.Sub(s.Since) >= unexplainedGracePeriod:
-		r.AddProblem(v1alpha1.ReasonPodRefused, "Kubernetes does not create %s, for an unknown reason; see kubectl describe %s %s, and check that kube-controller-manager is running",
+		r.AddProblem(v1alpha1.ReasonPodRefused, "Kubernetes does not create %s, for an unknown reason; "+
+			"see kubectl describe %s %s, and check that kube-controller-manager is running",
 			pod, strings.ToLower(kind), naming.Workload(c.Object.Name, component))
 	}
 }
@@ -93,7 +95,8 @@ func ReportMissingStorageClass(r *Result, c *observed.Cluster, s *observed.Membe
 	if c.PD.StatefulSet == nil && !c.IsBootstrapped() {
 		remedy = ", or recreate the cluster, which is still empty, with another class"
 	}
-	r.AddProblem(v1alpha1.ReasonWaitingForVolume, "spec.%s.storageClassName: StorageClass %q does not exist; create it%s", s.Component, s.MissingClass, remedy)
+	r.AddProblem(v1alpha1.ReasonWaitingForVolume,
+		"spec.%s.storageClassName: StorageClass %q does not exist; create it%s", s.Component, s.MissingClass, remedy)
 }
 
 // ReportStuckPods reports pods that still exist although they were deleted and their grace period is over.
@@ -104,7 +107,8 @@ func ReportStuckPods(r *Result, c *observed.Cluster, pods []*corev1.Pod) {
 		}
 		// No event says that a node failed to end the pod in time. Check at the end of the grace period, and
 		// once more a while later.
-		node, grace, left := c.NodeBlockingDeletion(p), p.DeletionTimestamp.Sub(c.Now), observed.RecoveryPeriod-observed.UnavailableFor(p, c.Now)
+		node, grace, left := c.NodeBlockingDeletion(p), p.DeletionTimestamp.Sub(c.Now),
+			observed.RecoveryPeriod-observed.UnavailableFor(p, c.Now)
 		switch {
 		case grace >= 0:
 			r.Requeue(grace + time.Second)
@@ -113,12 +117,16 @@ func ReportStuckPods(r *Result, c *observed.Cluster, pods []*corev1.Pod) {
 		}
 		switch {
 		case node != "":
-			r.AddProblem(v1alpha1.ReasonCannotReplace, "node %s does not respond, so pod %s cannot be deleted; if the node is lost, delete the node, or taint it %s",
+			r.AddProblem(v1alpha1.ReasonCannotReplace, "node %s does not respond, so pod %s cannot be deleted; "+
+				"if the node is lost, delete the node, or taint it %s",
 				node, p.Name, corev1.TaintNodeOutOfService)
 		case left <= 0 && len(p.Finalizers) > 0:
-			r.AddProblem(v1alpha1.ReasonCannotReplace, "pod %s cannot be deleted because of its finalizers %s; find out what should remove them", p.Name, strings.Join(p.Finalizers, ", "))
+			r.AddProblem(v1alpha1.ReasonCannotReplace,
+				"pod %s cannot be deleted because of its finalizers %s; find out what should remove them", p.Name,
+				strings.Join(p.Finalizers, ", "))
 		case left <= 0:
-			r.AddProblem(v1alpha1.ReasonCannotReplace, "pod %s was deleted, but node %s has not stopped it in time; check the kubelet there, and whether it can unmount the volume", p.Name, p.Spec.NodeName)
+			r.AddProblem(v1alpha1.ReasonCannotReplace, "pod %s was deleted, but node %s has not stopped it in time; "+
+				"check the kubelet there, and whether it can unmount the volume", p.Name, p.Spec.NodeName)
 		}
 	}
 }

@@ -25,31 +25,47 @@ func TestReportPods(t *testing.T) {
 		waits    []manager.Cause
 		problems []manager.Cause
 	}{
-		"all ready":   {storePods(3, Ready), 3, nil, nil},
-		"none wanted": {nil, 0, nil, nil},
-		"none yet":    {nil, 3, []manager.Cause{{Reason: "WaitingForPods", Message: "0 of 3 store pods are ready"}}, nil},
+		"all ready":   {pods: storePods(3, Ready), want: 3},
+		"none wanted": {},
+		"none yet": {
+			want: 3, waits: []manager.Cause{{Reason: "WaitingForPods", Message: "0 of 3 store pods are ready"}},
+		},
 		"starting": {
-			[]*corev1.Pod{storePod(0, Ready), storePod(1, Running), storePod(2)}, 3,
-			[]manager.Cause{{Reason: "WaitingForPods", Message: "1 of 3 store pods are ready, waiting for demo-store-1, demo-store-2"}}, nil,
+			pods: []*corev1.Pod{storePod(0, Ready), storePod(1, Running), storePod(2)}, want: 3,
+			waits: []manager.Cause{{
+				Reason:  "WaitingForPods",
+				Message: "1 of 3 store pods are ready, waiting for demo-store-1, demo-store-2",
+			}},
 		},
 		"many starting": {
-			storePods(5), 5,
-			[]manager.Cause{{Reason: "WaitingForPods", Message: "0 of 5 store pods are ready, waiting for demo-store-0, demo-store-1, demo-store-2 and 2 more"}}, nil,
+			pods: storePods(5), want: 5,
+			waits: []manager.Cause{{
+				Reason:  "WaitingForPods",
+				Message: "0 of 5 store pods are ready, waiting for demo-store-0, demo-store-1, demo-store-2 and 2 more",
+			}},
 		},
-		"enough are ready": {storePods(3, Ready), 2, nil, nil},
+		"enough are ready": {pods: storePods(3, Ready), want: 2},
 		"crashing": {
-			[]*corev1.Pod{storePod(0, Crashing(2, "no such flag"))}, 1,
-			[]manager.Cause{{Reason: "WaitingForPods", Message: "0 of 1 store pods are ready"}},
-			[]manager.Cause{{Reason: "PodFailing", Message: "pod demo-store-0, container store: CrashLoopBackOff, exited with code 2: no such flag"}},
+			pods: []*corev1.Pod{storePod(0, Crashing(2, "no such flag"))}, want: 1,
+			waits: []manager.Cause{{Reason: "WaitingForPods", Message: "0 of 1 store pods are ready"}},
+			problems: []manager.Cause{{
+				Reason:  "PodFailing",
+				Message: "pod demo-store-0, container store: CrashLoopBackOff, exited with code 2: no such flag",
+			}},
 		},
 		"no node": {
-			[]*corev1.Pod{storePod(0, Unschedulable("0/3 nodes are available: 3 Insufficient memory."))}, 1,
-			[]manager.Cause{{Reason: "WaitingForPods", Message: "0 of 1 store pods are ready"}},
-			[]manager.Cause{{Reason: "Unschedulable", Message: "pod demo-store-0 cannot be scheduled: 0/3 nodes are available: 3 Insufficient memory."}},
+			pods: []*corev1.Pod{storePod(0, Unschedulable("0/3 nodes are available: 3 Insufficient memory."))}, want: 1,
+			waits: []manager.Cause{{Reason: "WaitingForPods", Message: "0 of 1 store pods are ready"}},
+			problems: []manager.Cause{{
+				Reason:  "Unschedulable",
+				Message: "pod demo-store-0 cannot be scheduled: 0/3 nodes are available: 3 Insufficient memory.",
+			}},
 		},
 		"a terminating pod is not ready": {
-			[]*corev1.Pod{storePod(0, Ready, Terminating)}, 1,
-			[]manager.Cause{{Reason: "WaitingForPods", Message: "0 of 1 store pods are ready, waiting for demo-store-0"}}, nil,
+			pods: []*corev1.Pod{storePod(0, Ready, Terminating)}, want: 1,
+			waits: []manager.Cause{{
+				Reason: "WaitingForPods", Message: "0 of 1 store pods are ready, waiting for demo-store-0",
+			}},
 		},
 	}
 	for name, test := range tests {
@@ -79,11 +95,19 @@ func TestReportMissingStorageClass(t *testing.T) {
 		fakes   *FakeDependencies
 		want    string
 	}{
-		"there":                     {Cluster("demo", fast), NewFakeDependencies(StorageClass("fast")), ""},
-		"a new cluster":             {Cluster("demo", fast), NewFakeDependencies(), missing + ", or recreate the cluster, which is still empty, with another class"},
-		"a cluster that has begun":  {Cluster("demo", fast, Bootstrapped), Settled(Cluster("demo")), ""},
-		"a member is being added":   {Cluster("demo", fast, Bootstrapped), withObjects(Settled(Cluster("demo")), waits), missing},
-		"its StatefulSets are gone": {Cluster("demo", fast, Bootstrapped), NewFakeDependencies(), missing},
+		"there": {cluster: Cluster("demo", fast), fakes: NewFakeDependencies(StorageClass("fast"))},
+		"a new cluster": {
+			cluster: Cluster("demo", fast), fakes: NewFakeDependencies(),
+			want: missing + ", or recreate the cluster, which is still empty, with another class",
+		},
+		"a cluster that has begun": {cluster: Cluster("demo", fast, Bootstrapped), fakes: Settled(Cluster("demo"))},
+		"a member is being added": {
+			cluster: Cluster("demo", fast, Bootstrapped), fakes: withObjects(Settled(Cluster("demo")), waits),
+			want: missing,
+		},
+		"its StatefulSets are gone": {
+			cluster: Cluster("demo", fast, Bootstrapped), fakes: NewFakeDependencies(), want: missing,
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -112,14 +136,26 @@ func TestReportUncreatedPod(t *testing.T) {
 		age       time.Duration
 		why, want string
 	}{
-		"for a moment":           {naming.Store, 9 * time.Second, quota, ""},
-		"for a while":            {naming.Store, 10 * time.Second, quota, "Kubernetes refuses to create pod demo-store-0: " + quota},
-		"no reason is known yet": {naming.Store, 44 * time.Second, "", ""},
-		"no reason is known": {naming.Store, 45 * time.Second, "",
-			"Kubernetes does not create pod demo-store-0, for an unknown reason; see kubectl describe statefulset demo-store, and check that kube-controller-manager is running"},
-		"a proxy": {naming.Proxy, time.Minute, quota, "Kubernetes refuses to create a pod of Deployment demo-proxy: " + quota},
-		"a proxy, no reason is known": {naming.Proxy, time.Minute, "",
-			"Kubernetes does not create a pod of Deployment demo-proxy, for an unknown reason; see kubectl describe deployment demo-proxy, and check that kube-controller-manager is running"},
+		"for a moment": {component: naming.Store, age: 9 * time.Second, why: quota},
+		"for a while": {
+			component: naming.Store, age: 10 * time.Second, why: quota,
+			want: "Kubernetes refuses to create pod demo-store-0: " + quota,
+		},
+		"no reason is known yet": {component: naming.Store, age: 44 * time.Second},
+		"no reason is known": {
+			component: naming.Store, age: 45 * time.Second,
+			want: "Kubernetes does not create pod demo-store-0, for an unknown reason; " +
+				"see kubectl describe statefulset demo-store, and check that kube-controller-manager is running",
+		},
+		"a proxy": {
+			component: naming.Proxy, age: time.Minute, why: quota,
+			want: "Kubernetes refuses to create a pod of Deployment demo-proxy: " + quota,
+		},
+		"a proxy, no reason is known": {
+			component: naming.Proxy, age: time.Minute,
+			want: "Kubernetes does not create a pod of Deployment demo-proxy, for an unknown reason; " +
+				"see kubectl describe deployment demo-proxy, and check that kube-controller-manager is running",
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -127,7 +163,9 @@ func TestReportUncreatedPod(t *testing.T) {
 			c := NewFakeDependencies().Observe(Cluster("demo"), nil)
 			manager.ReportUncreatedPod(&r, c, test.component)
 			assert.Equal(t, manager.Result{}, r, "nothing is missing")
-			c.UncreatedPods = map[naming.Component]observed.UncreatedPod{test.component: {Pod: "demo-store-0", Since: c.Now.Add(-test.age), Message: test.why}}
+			c.UncreatedPods = map[naming.Component]observed.UncreatedPod{
+				test.component: {Pod: "demo-store-0", Since: c.Now.Add(-test.age), Message: test.why},
+			}
 			manager.ReportUncreatedPod(&r, c, test.component)
 			assert.Equal(t, 10*time.Second, r.RequeueAfter, "nothing tells when the time is up")
 			if test.want == "" {

@@ -14,7 +14,9 @@ import (
 
 // IsMemberStopped reports whether a member's pod is gone and its StatefulSet will not recreate it. It asks
 // the API server, not the cache: a member must not run any more when it is removed from PD.
-func IsMemberStopped(ctx context.Context, controls *control.Controls, c *observed.Cluster, component naming.Component, ordinal int32) (bool, error) {
+func IsMemberStopped(
+	ctx context.Context, controls *control.Controls, c *observed.Cluster, component naming.Component, ordinal int32,
+) (bool, error) {
 	ns, name := c.Object.Namespace, naming.Pod(c.Object.Name, component, ordinal)
 	set, err := controls.Live.StatefulSet(ctx, ns, naming.Workload(c.Object.Name, component))
 	if err != nil {

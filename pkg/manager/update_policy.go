@@ -30,7 +30,8 @@ type UpdateGate struct {
 	Invalid bool
 }
 
-// AreUpdatesHeld reports whether voluntary operations may not begin now. Until a cluster has data, nothing is held back.
+// AreUpdatesHeld reports whether voluntary operations may not begin now. Until a cluster has data, nothing is held
+// back.
 func AreUpdatesHeld(c *observed.Cluster) bool {
 	return c.IsBootstrapped() && DecideUpdates(c.Object, c.Now).Held != ""
 }
@@ -60,7 +61,11 @@ func DecideUpdates(c *v1alpha1.CellCluster, now time.Time) UpdateGate {
 	case policy.Mode == v1alpha1.ManualUpdates:
 		return UpdateGate{Held: "updates need your approval; run " + approve}
 	}
-	return UpdateGate{Held: fmt.Sprintf("the next window opens on %s; to begin now, run %s", next.Format("Monday, 2006-01-02 at 15:04 MST"), approve), Opens: next}
+	return UpdateGate{
+		Held: fmt.Sprintf("the next window opens on %s; to begin now, run %s",
+			next.Format("Monday, 2006-01-02 at 15:04 MST"), approve),
+		Opens: next,
+	}
 }
 
 // ApproveUpdates lets voluntary operations begin at any time until the operator has nothing left to do.
@@ -74,14 +79,14 @@ func isApproved(c *v1alpha1.CellCluster) bool {
 	return approval != "" && approval != c.Status.FinishedApproval
 }
 
-// EndsApproval reports whether the operator has nothing left to do, so that an approval of updates ends. The spec must have
-// been applied before the cluster was observed.
+// EndsApproval reports whether the operator has nothing left to do, so that an approval of updates ends. The spec must
+// have been applied before the cluster was observed.
 func (r *Result) EndsApproval(c *observed.Cluster) bool {
 	return isApproved(c.Object) && !AreUpdatesHeld(c) && r.Operation == nil && !r.Repairs && c.AreStoresKnown()
 }
 
-// parsedWindows holds windows that were parsed before. A sync asks for each of them many times, and time zones are read from
-// files.
+// parsedWindows holds windows that were parsed before. A sync asks for each of them many times, and time zones are read
+// from files.
 var parsedWindows = lru.New(1000)
 
 // windowKey is what a parsed window depends on.
@@ -129,10 +134,11 @@ const maxClockChange = 3 * time.Hour
 // scheduleHorizon is how many years cron looks ahead. Only schedules for 29 February may take longer.
 const scheduleHorizon = 5
 
-// firstOpening returns when the window first opens after a time. Schedules follow the clock on the wall, and also work on
-// days on which that clock is changed: the window then opens once, and at the change if the clock skips its time.
+// firstOpening returns when the window first opens after a time. Schedules follow the clock on the wall, and also work
+// on days on which that clock is changed: the window then opens once, and at the change if the clock skips its time.
 func (w *window) firstOpening(after time.Time) time.Time {
-	for wall := w.schedule.Next(onWall(after.In(w.zone)).Add(-maxClockChange)); !wall.IsZero(); wall = w.schedule.Next(wall) {
+	for wall := w.schedule.Next(onWall(after.In(w.zone)).Add(
+		-maxClockChange)); !wall.IsZero(); wall = w.schedule.Next(wall) {
 		if opens := firstShown(wall, w.zone); opens.After(after) {
 			return opens
 		}
@@ -145,10 +151,11 @@ func onWall(t time.Time) time.Time {
 	return time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), time.UTC)
 }
 
-// firstShown returns when the clock on the wall of a time zone shows a time. If the clock skips that time, this is when it
-// does so.
+// firstShown returns when the clock on the wall of a time zone shows a time. If the clock skips that time, this is when
+// it does so.
 func firstShown(wall time.Time, zone *time.Location) time.Time {
-	t := time.Date(wall.Year(), wall.Month(), wall.Day(), wall.Hour(), wall.Minute(), wall.Second(), wall.Nanosecond(), zone)
+	t := time.Date(wall.Year(), wall.Month(), wall.Day(), wall.Hour(), wall.Minute(), wall.Second(),
+		wall.Nanosecond(), zone)
 	begin, end := t.ZoneBounds()
 	switch shown := onWall(t); {
 	case shown.After(wall):
@@ -159,8 +166,8 @@ func firstShown(wall time.Time, zone *time.Location) time.Time {
 	return t
 }
 
-// AddHeldUpdates adds what waits in a set of members while spec.updatePolicy holds updates back: the restart of pods with
-// an old spec, and the removal of excess members.
+// AddHeldUpdates adds what waits in a set of members while spec.updatePolicy holds updates back: the restart of pods
+// with an old spec, and the removal of excess members.
 func (r *Result) AddHeldUpdates(c *observed.Cluster, s *observed.MemberSet, excess []*observed.Member) {
 	if !AreUpdatesHeld(c) {
 		return
@@ -212,7 +219,10 @@ func (r *Result) ReportHeldUpdates(c *observed.Cluster) {
 	if len(r.Held) == 0 {
 		return
 	}
-	wait := Cause{Reason: v1alpha1.ReasonUpdatesHeld, Message: fmt.Sprintf("waiting to %s: %s", strings.Join(r.Held, ", and to "), r.whyHeld(gate))}
+	wait := Cause{
+		Reason:  v1alpha1.ReasonUpdatesHeld,
+		Message: fmt.Sprintf("waiting to %s: %s", strings.Join(r.Held, ", and to "), r.whyHeld(gate)),
+	}
 	r.Waits, r.Phase = slices.Insert(r.Waits, 0, wait), v1alpha1.PhaseWaiting
 	if !gate.Opens.IsZero() {
 		r.Requeue(min(gate.Opens.Sub(c.Now), maxWindowWait))
@@ -224,7 +234,8 @@ func (r *Result) whyHeld(gate UpdateGate) string {
 	if r.Interrupted == "" || gate.Opens.IsZero() {
 		return gate.Held
 	}
-	return fmt.Sprintf("%s; the last window closed before all leaders had moved away from %s, so make the windows longer if this happens again", gate.Held, r.Interrupted)
+	return fmt.Sprintf("%s; the last window closed before all leaders had moved away from %s, "+
+		"so make the windows longer if this happens again", gate.Held, r.Interrupted)
 }
 
 // PendingUpdates returns what has been held back, for the cluster's status; nil if nothing has.

@@ -23,7 +23,9 @@ import (
 func windows(zone string, schedules ...string) *v1alpha1.UpdatePolicy {
 	p := &v1alpha1.UpdatePolicy{Mode: v1alpha1.AutomaticUpdates}
 	for _, s := range schedules {
-		p.Windows = append(p.Windows, v1alpha1.UpdateWindow{Schedule: s, Duration: metav1.Duration{Duration: time.Hour}, Timezone: zone})
+		p.Windows = append(p.Windows, v1alpha1.UpdateWindow{
+			Schedule: s, Duration: metav1.Duration{Duration: time.Hour}, Timezone: zone,
+		})
 	}
 	return p
 }
@@ -35,29 +37,56 @@ func TestDecideUpdates(t *testing.T) {
 		now    string
 		opens  string // "" if updates may begin now
 	}{
-		"no policy":                               {nil, "2026-03-04T12:00:00Z", ""},
-		"no windows":                              {windows(""), "2026-03-04T12:00:00Z", ""},
-		"before a window":                         {windows("", "0 2 * * *"), "2026-03-04T01:59:59Z", "2026-03-04T02:00:00Z"},
-		"it opens":                                {windows("", "0 2 * * *"), "2026-03-04T02:00:00Z", ""},
-		"its last moment":                         {windows("", "0 2 * * *"), "2026-03-04T02:59:59.999Z", ""},
-		"it closes":                               {windows("", "0 2 * * *"), "2026-03-04T03:00:00Z", "2026-03-05T02:00:00Z"},
-		"one closes while another is open":        {windows("", "0 2 * * *", "30 2 * * *"), "2026-03-04T03:00:00Z", ""},
-		"the next of several":                     {windows("", "0 9 * * *", "0 5 * * *", "0 7 * * *"), "2026-03-04T03:00:00Z", "2026-03-04T05:00:00Z"},
-		"windows that overlap themselves":         {windows("", "*/10 * * * *"), "2026-03-04T03:05:00Z", ""},
-		"a day of the week":                       {windows("", "0 2 * * SAT"), "2026-03-04T12:00:00Z", "2026-03-07T02:00:00Z"},
-		"a time zone":                             {windows(berlin, "0 2 * * *"), "2026-03-04T00:59:59Z", "2026-03-04T01:00:00Z"},
-		"the time zone of the cluster":            {windows("", "0 2 * * *"), "2026-03-04T02:00:00Z", ""},
-		"Berlin, spring: before the gap":          {windows(berlin, "30 2 * * *"), "2026-03-29T00:59:59Z", "2026-03-29T01:00:00Z"},
-		"Berlin, spring: instead of 2:30":         {windows(berlin, "30 2 * * *"), "2026-03-29T01:00:00Z", ""},
-		"Berlin, spring: an hour later":           {windows(berlin, "30 2 * * *"), "2026-03-29T02:00:00Z", "2026-03-30T00:30:00Z"},
-		"Berlin, autumn: the first 2:30":          {windows(berlin, "30 2 * * *"), "2026-10-25T00:30:00Z", "2026-10-25T01:30:00Z"},
-		"Berlin, autumn: the second 2:30":         {windows(berlin, "30 2 * * *"), "2026-10-25T01:30:00Z", ""},
-		"Berlin, autumn: an hour later":           {windows(berlin, "30 2 * * *"), "2026-10-25T02:30:00Z", "2026-10-26T01:30:00Z"},
-		"New York, spring: before the gap":        {windows(newYork, "30 2 * * *"), "2026-03-08T06:59:59Z", "2026-03-08T07:00:00Z"},
-		"New York, spring: instead of 2:30":       {windows(newYork, "30 2 * * *"), "2026-03-08T07:00:00Z", ""},
-		"New York, autumn: the first 1:30":        {windows(newYork, "30 1 * * *"), "2026-11-01T05:30:00Z", ""},
-		"New York, autumn: the second 1:30":       {windows(newYork, "30 1 * * *"), "2026-11-01T06:30:00Z", "2026-11-02T06:30:00Z"},
-		"Lord Howe, spring: half an hour is gone": {windows(lordHowe, "15 2 * * *"), "2026-10-03T15:29:59Z", "2026-10-03T15:30:00Z"},
+		"no policy":  {now: "2026-03-04T12:00:00Z"},
+		"no windows": {policy: windows(""), now: "2026-03-04T12:00:00Z"},
+		"before a window": {
+			policy: windows("", "0 2 * * *"), now: "2026-03-04T01:59:59Z", opens: "2026-03-04T02:00:00Z",
+		},
+		"it opens":        {policy: windows("", "0 2 * * *"), now: "2026-03-04T02:00:00Z"},
+		"its last moment": {policy: windows("", "0 2 * * *"), now: "2026-03-04T02:59:59.999Z"},
+		"it closes": {
+			policy: windows("", "0 2 * * *"), now: "2026-03-04T03:00:00Z", opens: "2026-03-05T02:00:00Z",
+		},
+		"one closes while another is open": {
+			policy: windows("", "0 2 * * *", "30 2 * * *"), now: "2026-03-04T03:00:00Z",
+		},
+		"the next of several": {
+			policy: windows("", "0 9 * * *", "0 5 * * *", "0 7 * * *"), now: "2026-03-04T03:00:00Z",
+			opens: "2026-03-04T05:00:00Z",
+		},
+		"windows that overlap themselves": {policy: windows("", "*/10 * * * *"), now: "2026-03-04T03:05:00Z"},
+		"a day of the week": {
+			policy: windows("", "0 2 * * SAT"), now: "2026-03-04T12:00:00Z", opens: "2026-03-07T02:00:00Z",
+		},
+		"a time zone": {
+			policy: windows(berlin, "0 2 * * *"), now: "2026-03-04T00:59:59Z", opens: "2026-03-04T01:00:00Z",
+		},
+		"the time zone of the cluster": {policy: windows("", "0 2 * * *"), now: "2026-03-04T02:00:00Z"},
+		"Berlin, spring: before the gap": {
+			policy: windows(berlin, "30 2 * * *"), now: "2026-03-29T00:59:59Z", opens: "2026-03-29T01:00:00Z",
+		},
+		"Berlin, spring: instead of 2:30": {policy: windows(berlin, "30 2 * * *"), now: "2026-03-29T01:00:00Z"},
+		"Berlin, spring: an hour later": {
+			policy: windows(berlin, "30 2 * * *"), now: "2026-03-29T02:00:00Z", opens: "2026-03-30T00:30:00Z",
+		},
+		"Berlin, autumn: the first 2:30": {
+			policy: windows(berlin, "30 2 * * *"), now: "2026-10-25T00:30:00Z", opens: "2026-10-25T01:30:00Z",
+		},
+		"Berlin, autumn: the second 2:30": {policy: windows(berlin, "30 2 * * *"), now: "2026-10-25T01:30:00Z"},
+		"Berlin, autumn: an hour later": {
+			policy: windows(berlin, "30 2 * * *"), now: "2026-10-25T02:30:00Z", opens: "2026-10-26T01:30:00Z",
+		},
+		"New York, spring: before the gap": {
+			policy: windows(newYork, "30 2 * * *"), now: "2026-03-08T06:59:59Z", opens: "2026-03-08T07:00:00Z",
+		},
+		"New York, spring: instead of 2:30": {policy: windows(newYork, "30 2 * * *"), now: "2026-03-08T07:00:00Z"},
+		"New York, autumn: the first 1:30":  {policy: windows(newYork, "30 1 * * *"), now: "2026-11-01T05:30:00Z"},
+		"New York, autumn: the second 1:30": {
+			policy: windows(newYork, "30 1 * * *"), now: "2026-11-01T06:30:00Z", opens: "2026-11-02T06:30:00Z",
+		},
+		"Lord Howe, spring: half an hour is gone": {
+			policy: windows(lordHowe, "15 2 * * *"), now: "2026-10-03T15:29:59Z", opens: "2026-10-03T15:30:00Z",
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -80,7 +109,8 @@ func TestDecideUpdates(t *testing.T) {
 func TestWindowsInTimezoneOfCluster(t *testing.T) {
 	c := controllertest.Cluster("demo")
 	c.Spec.Timezone, c.Spec.UpdatePolicy = "Asia/Shanghai", windows("", "0 2 * * SAT")
-	assert.Equal(t, "the next window opens on Saturday, 2026-03-07 at 02:00 CST; to begin now, run kubectl cell approve demo",
+	assert.Equal(t,
+		"the next window opens on Saturday, 2026-03-07 at 02:00 CST; to begin now, run kubectl cell approve demo",
 		DecideUpdates(c, controllertest.Now()).Held)
 }
 
@@ -123,7 +153,8 @@ func TestEndsApproval(t *testing.T) {
 	} {
 		c := controllertest.Cluster("demo", controllertest.Bootstrapped)
 		c.Spec.UpdatePolicy = windows("", cmp.Or(test.schedule, "0 2 * * *"))
-		state := controllertest.PDState(c, append([]controllertest.StateModifier{controllertest.Stores(3)}, test.state...)...)
+		state := controllertest.PDState(c,
+			append([]controllertest.StateModifier{controllertest.Stores(3)}, test.state...)...)
 		ends := func() bool { return test.result.EndsApproval(controllertest.Settled(c).Observe(c, state)) }
 		assert.False(t, ends(), "%s, but nothing is approved", name)
 		ApproveUpdates(c, controllertest.Now())
@@ -134,10 +165,13 @@ func TestEndsApproval(t *testing.T) {
 // Windows that make no sense hold everything back, whatever was approved, and the message names the remedy.
 func TestInvalidWindows(t *testing.T) {
 	for want, p := range map[string]*v1alpha1.UpdatePolicy{
-		`spec.updatePolicy.windows[1].schedule: "0 25 * * *" is not a cron schedule: `:             windows("", "* * * * *", "0 25 * * *"),
-		`spec.updatePolicy.windows[0].schedule: "0 0 30 2 *" never matches a date`:                 windows("", "0 0 30 2 *"),
-		`spec.updatePolicy.windows[0].timezone: there is no time zone "Mars"; use a name such as`:  windows("Mars", "* * * * *"),
-		`spec.updatePolicy.windows[0].timezone: there is no time zone "Local"; use a name such as`: windows("Local", "* * * * *"),
+		`spec.updatePolicy.windows[1].schedule: "0 25 * * *" is not a cron schedule: `: windows("",
+			"* * * * *", "0 25 * * *"),
+		`spec.updatePolicy.windows[0].schedule: "0 0 30 2 *" never matches a date`: windows("", "0 0 30 2 *"),
+		`spec.updatePolicy.windows[0].timezone: there is no time zone "Mars"; use a name such as`: windows("Mars",
+			"* * * * *"),
+		`spec.updatePolicy.windows[0].timezone: there is no time zone "Local"; use a name such as`: windows("Local",
+			"* * * * *"),
 	} {
 		c := controllertest.Cluster("demo")
 		c.Spec.UpdatePolicy = p
@@ -150,14 +184,17 @@ func TestInvalidWindows(t *testing.T) {
 
 // The next sync comes when the window opens, or earlier in case the clock is set.
 func TestRequeueForWindow(t *testing.T) {
-	for schedule, want := range map[string]time.Duration{"6 5 * * *": time.Hour, "16 5 * * *": 10*time.Minute - 7*time.Second} {
+	for schedule, want := range map[string]time.Duration{
+		"6 5 * * *": time.Hour, "16 5 * * *": 10*time.Minute - 7*time.Second,
+	} {
 		c := controllertest.Cluster("demo")
 		c.Spec.UpdatePolicy = windows("", schedule)
 		c.Spec.UpdatePolicy.Windows[0].Duration.Duration = time.Second
 		r := Result{Held: []string{"restart demo-pd-0", "remove demo-store-3"}}
 		r.ReportHeldUpdates(&observed.Cluster{Object: c, Now: controllertest.Now()})
 		assert.Equal(t, want, r.RequeueAfter)
-		assert.Contains(t, r.Waits[0].Message, "waiting to restart demo-pd-0, and to remove demo-store-3: the next window opens on ")
+		assert.Contains(t, r.Waits[0].Message,
+			"waiting to restart demo-pd-0, and to remove demo-store-3: the next window opens on ")
 	}
 }
 

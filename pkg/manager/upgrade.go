@@ -23,7 +23,9 @@ func OutdatedPods(s *observed.MemberSet) []*observed.Member {
 
 // RestartablePods returns the outdated pods that would keep their volumes and could start again.
 func RestartablePods(c *observed.Cluster, s *observed.MemberSet) []*observed.Member {
-	return slices.DeleteFunc(OutdatedPods(s), func(m *observed.Member) bool { return Checks{VolumeStays, CanReschedule}.Check(c, m) != nil })
+	return slices.DeleteFunc(OutdatedPods(s), func(m *observed.Member) bool {
+		return Checks{VolumeStays, CanReschedule}.Check(c, m) != nil
+	})
 }
 
 // UpgradeProgress says how many pods of a component have been upgraded.

@@ -30,24 +30,29 @@ type Clusters struct {
 // newClusterDesc describes a metric of a cluster. The label is not called namespace, since Prometheus would
 // replace it by the namespace of the operator.
 func newClusterDesc(name, help string, labels ...string) *prometheus.Desc {
-	return prometheus.NewDesc(prometheus.BuildFQName(namespace, "", name), help, append([]string{"cluster_namespace", "cluster"}, labels...), nil)
+	return prometheus.NewDesc(prometheus.BuildFQName(namespace, "", name), help,
+		append([]string{"cluster_namespace", "cluster"}, labels...), nil)
 }
 
 var (
 	phaseDesc     = newClusterDesc("cluster_phase", "1 for the phase that a cluster is in.", "phase")
 	readyDesc     = newClusterDesc("cluster_ready_pods", "Pods of a component that are ready.", "component")
 	wantedDesc    = newClusterDesc("cluster_wanted_pods", "Pods of a component that the spec asks for.", "component")
-	conditionDesc = newClusterDesc("cluster_condition", "1 for a condition that is True, 0 for False, -1 for Unknown.", "condition")
-	leaderDesc    = newClusterDesc("cluster_pd_leader", "1 for the PD that leads; absent if that is unknown.", "pd")
+	conditionDesc = newClusterDesc("cluster_condition", "1 for a condition that is True, 0 for False, -1 for Unknown.",
+		"condition")
+	leaderDesc = newClusterDesc("cluster_pd_leader", "1 for the PD that leads; absent if that is unknown.", "pd")
 
 	cellsDesc      = newClusterDesc("cluster_cells", "Cells of a cluster.")
-	incompleteDesc = newClusterDesc("cluster_cells_missing_replicas", "Cells that lack a replica, or have one that is down or being filled.")
+	incompleteDesc = newClusterDesc("cluster_cells_missing_replicas",
+		"Cells that lack a replica, or have one that is down or being filled.")
 
 	capacityDesc  = newClusterDesc("store_capacity_bytes", "Size of the file system of a store.", "store", "store_id")
-	availableDesc = newClusterDesc("store_available_bytes", "Free space in the file system of a store.", "store", "store_id")
+	availableDesc = newClusterDesc("store_available_bytes", "Free space in the file system of a store.",
+		"store", "store_id")
 	replicasDesc  = newClusterDesc("store_cells", "Cells with a replica on a store.", "store", "store_id")
 	leadersDesc   = newClusterDesc("store_leaders", "Cells that a store leads.", "store", "store_id")
-	heartbeatDesc = newClusterDesc("store_last_heartbeat_timestamp_seconds", "When a store last reported to PD, in seconds since 1970.", "store", "store_id")
+	heartbeatDesc = newClusterDesc("store_last_heartbeat_timestamp_seconds",
+		"When a store last reported to PD, in seconds since 1970.", "store", "store_id")
 )
 
 // Describe implements prometheus.Collector.

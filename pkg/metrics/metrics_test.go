@@ -32,7 +32,8 @@ import (
 func scrape(t *testing.T, r prometheus.Gatherer) []string {
 	t.Helper()
 	recorder := httptest.NewRecorder()
-	promhttp.HandlerFor(r, promhttp.HandlerOpts{}).ServeHTTP(recorder, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	promhttp.HandlerFor(r, promhttp.HandlerOpts{}).ServeHTTP(recorder,
+		httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	require.Equal(t, http.StatusOK, recorder.Code)
 	return strings.Split(recorder.Body.String(), "\n")
 }
@@ -87,7 +88,9 @@ func TestWrapCountsRequests(t *testing.T) {
 func TestQueueMetrics(t *testing.T) {
 	r := prometheus.NewRegistry()
 	m := metrics.New(r)
-	q := workqueue.NewTypedWithConfig(workqueue.TypedQueueConfig[string]{Name: "cellcluster", MetricsProvider: m.Queue()})
+	q := workqueue.NewTypedWithConfig(workqueue.TypedQueueConfig[string]{
+		Name: "cellcluster", MetricsProvider: m.Queue(),
+	})
 	defer q.ShutDown()
 	q.Add("a")
 	q.Add("b")
@@ -122,13 +125,17 @@ cell_operator_cluster_cells_missing_replicas{cluster="demo",cluster_namespace="n
 		"not polled here": {nil, ""},
 		"too old":         {ct.PDState(c, ct.Stores(3), ct.Stale), ""},
 		"no cells yet":    {ct.PDState(c), ""},
-		"two know nothing": {ct.PDState(c, ct.Stores(3), ct.SetStore(1, ct.NoHeartbeatYet), ct.SetStore(2, ct.InState(pdapi.Tombstone)), ct.SetStore(3, silent)), figures + `
+		"two know nothing": {
+			ct.PDState(c, ct.Stores(3), ct.SetStore(1, ct.NoHeartbeatYet), ct.SetStore(2, ct.InState(pdapi.Tombstone)),
+				ct.SetStore(3, silent)),
+			figures + `
 cell_operator_store_available_bytes{cluster="demo",cluster_namespace="ns",store="demo-store-2",store_id="3"} 250
 cell_operator_store_capacity_bytes{cluster="demo",cluster_namespace="ns",store="demo-store-2",store_id="3"} 1000
 cell_operator_store_cells{cluster="demo",cluster_namespace="ns",store="demo-store-2",store_id="3"} 8
 cell_operator_store_last_heartbeat_timestamp_seconds{cluster="demo",cluster_namespace="ns",store="demo-store-2",store_id="3"} ` + fmt.Sprintf("%v", float64(ct.Now().Add(-61*time.Second).Unix())) + `
 cell_operator_store_leaders{cluster="demo",cluster_namespace="ns",store="demo-store-2",store_id="3"} 3
-`},
+`,
+		},
 		// Two stores may have had the same pod.
 		"a replaced store": {ct.PDState(c, ct.Stores(1), func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) {
 			s.Stores = []pdapi.Store{ct.Store(1, 0), ct.Store(2, 0)}
@@ -142,7 +149,8 @@ cell_operator_store_leaders{cluster="demo",cluster_namespace="ns",store="demo-st
 				Now:     ct.Now,
 			})
 			lines := scrape(t, r)
-			assert.Contains(t, lines, `cell_operator_cluster_pd_leader{cluster="demo",cluster_namespace="ns",pd="demo-pd-1"} 1`)
+			assert.Contains(t, lines,
+				`cell_operator_cluster_pd_leader{cluster="demo",cluster_namespace="ns",pd="demo-pd-1"} 1`)
 			assert.Subset(t, lines, strings.Split(test.want, "\n"))
 			if test.want == "" {
 				assert.NotContains(t, strings.Join(lines, "\n"), "cell_operator_store")
@@ -159,10 +167,13 @@ func TestClusterMetrics(t *testing.T) {
 		c.Status.Phase = v1alpha1.PhaseNormal
 		c.Status.PD.ReadyReplicas, c.Status.Store.ReadyReplicas, c.Status.Proxy.ReadyReplicas = 3, 2, 1
 		c.Status.Conditions = []metav1.Condition{
-			{Type: "Ready", Status: metav1.ConditionTrue}, {Type: "Available", Status: metav1.ConditionUnknown}, {Type: "Degraded", Status: metav1.ConditionFalse},
+			{Type: "Ready", Status: metav1.ConditionTrue}, {Type: "Available", Status: metav1.ConditionUnknown},
+			{Type: "Degraded", Status: metav1.ConditionFalse},
 		}
 	})
-	autoscaled := ct.Cluster("autoscaled", func(c *v1alpha1.CellCluster) { c.Spec.Proxy.Autoscaling = &v1alpha1.AutoscalingSpec{MaxReplicas: 4} })
+	autoscaled := ct.Cluster("autoscaled", func(c *v1alpha1.CellCluster) {
+		c.Spec.Proxy.Autoscaling = &v1alpha1.AutoscalingSpec{MaxReplicas: 4}
+	})
 	clusters := []*v1alpha1.CellCluster{c, ct.Cluster("new"), autoscaled}
 	r := prometheus.NewRegistry()
 	require.NoError(t, r.Register(&metrics.Clusters{
@@ -184,7 +195,8 @@ func TestClusterMetrics(t *testing.T) {
 	}
 	for _, line := range lines {
 		assert.NotContains(t, line, `cell_operator_cluster_phase{cluster="new"`, "a cluster without a phase")
-		assert.NotContains(t, line, `wanted_pods{cluster="autoscaled",cluster_namespace="ns",component="proxy"`, "what the spec says only counts at the beginning")
+		assert.NotContains(t, line, `wanted_pods{cluster="autoscaled",cluster_namespace="ns",component="proxy"`,
+			"what the spec says only counts at the beginning")
 	}
 
 	clusters = nil

@@ -43,7 +43,8 @@ func NewOperations(r prometheus.Registerer) *Operations {
 	o := &Operations{
 		ended: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: namespace, Name: "operations_total",
-			Help: "Operations that ended, by type and result: done, interrupted by another one, or abandoned with a pause, a deletion or the end of a window.",
+			Help: "Operations that ended, by type and result: done, interrupted by another one, " +
+				"or abandoned with a pause, a deletion or the end of a window.",
 		}, []string{"type", "result"}),
 		durations: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Namespace: namespace, Name: "operation_duration_seconds",
@@ -108,6 +109,7 @@ func (o *Operations) Collect(ch chan<- prometheus.Metric) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for k, x := range o.running {
-		ch <- prometheus.MustNewConstMetric(startDesc, prometheus.GaugeValue, float64(x.since.Unix()), k.Namespace, k.Name, x.kind)
+		ch <- prometheus.MustNewConstMetric(startDesc, prometheus.GaugeValue, float64(x.since.Unix()),
+			k.Namespace, k.Name, x.kind)
 	}
 }

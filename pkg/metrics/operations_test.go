@@ -18,7 +18,9 @@ import (
 func TestOperationMetrics(t *testing.T) {
 	r := prometheus.NewRegistry()
 	o := NewOperations(r)
-	demo, other := types.NamespacedName{Namespace: "ns", Name: "demo"}, types.NamespacedName{Namespace: "ns", Name: "other"}
+	demo, other := types.NamespacedName{Namespace: "ns", Name: "demo"}, types.NamespacedName{
+		Namespace: "ns", Name: "other",
+	}
 	at := func(seconds int64) time.Time { return time.Unix(1000+seconds, 0) }
 	is := func(text string, names ...string) {
 		t.Helper()
@@ -51,6 +53,7 @@ cell_operator_operation_failures_total{type="RollingUpdate"} 1
 cell_operator_operations_total{result="abandoned",type="Scaling"} 1
 cell_operator_operations_total{result="done",type="Repairing"} 1
 cell_operator_operations_total{result="interrupted",type="RollingUpdate"} 1
-`, "cell_operator_operation_failures_total", "cell_operator_operations_total", "cell_operator_operation_start_time_seconds")
+`, "cell_operator_operation_failures_total", "cell_operator_operations_total",
+		"cell_operator_operation_start_time_seconds")
 	assert.Equal(t, 1, testutil.CollectAndCount(o.durations), "only what was done is timed")
 }

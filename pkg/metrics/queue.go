@@ -33,11 +33,12 @@ func newQueueMetrics() *queueMetrics {
 	return &queueMetrics{
 		depth:      gauge("depth", "Clusters that wait for a sync."),
 		unfinished: gauge("unfinished_work_seconds", "Time spent on syncs that have not ended yet."),
-		longest:    gauge("longest_running_processor_seconds", "Time spent on the longest sync that has not ended yet."),
-		adds:       counter("adds_total", "Clusters that were put in the queue."),
-		retries:    counter("retries_total", "Clusters that were put in the queue again."),
-		latency:    histogram("queue_duration_seconds", "Time that a cluster waited in the queue."),
-		work:       histogram("work_duration_seconds", "Time that a sync took."),
+		longest: gauge("longest_running_processor_seconds",
+			"Time spent on the longest sync that has not ended yet."),
+		adds:    counter("adds_total", "Clusters that were put in the queue."),
+		retries: counter("retries_total", "Clusters that were put in the queue again."),
+		latency: histogram("queue_duration_seconds", "Time that a cluster waited in the queue."),
+		work:    histogram("work_duration_seconds", "Time that a sync took."),
 	}
 }
 

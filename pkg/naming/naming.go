@@ -74,8 +74,8 @@ const (
 	AnnotationEvicting = prefix + "evicting"
 	// PurposeNodeDrain is the purpose in AnnotationEvicting if the node of the pod is cordoned.
 	PurposeNodeDrain = "drain"
-	// AnnotationInterrupted is "true" on the pod of a store whose leaders were moving away for an update when updates were
-	// held back again.
+	// AnnotationInterrupted is "true" on the pod of a store whose leaders were moving away for an update when updates
+	// were held back again.
 	AnnotationInterrupted = prefix + "interrupted"
 	// AnnotationRetired marks the volume claim of a removed member. Its value is the member's ID.
 	AnnotationRetired = prefix + "retired"
@@ -96,8 +96,8 @@ const (
 	// deleting a claim, which looks to Argo CD like a part of the application that contains the cluster.
 	AnnotationSyncOptions = "argocd.argoproj.io/sync-options"
 	SyncOptionsKeep       = "Prune=false,Delete=false"
-	// AnnotationApproved on a CellCluster is when a user last approved its updates. They may begin at any time, until the
-	// status records that the operator has nothing left to do.
+	// AnnotationApproved on a CellCluster is when a user last approved its updates. They may begin at any time, until
+	// the status records that the operator has nothing left to do.
 	AnnotationApproved = prefix + "approved"
 	// AnnotationAllowDeletion is "true" on a CellCluster that may be deleted although it holds data. A
 	// ValidatingAdmissionPolicy in the operator's chart reads it.

@@ -62,7 +62,10 @@ func TestLongestNames(t *testing.T) {
 	for key := range Labels(cluster, PD) {
 		assert.Empty(t, validation.IsQualifiedName(key))
 	}
-	for _, key := range []string{AnnotationAppliedHash, AnnotationRestartHash, AnnotationHeartbeat, AnnotationZone, AnnotationRack, LabelMemberID, LabelStoreID, LabelClusterID} {
+	for _, key := range []string{
+		AnnotationAppliedHash, AnnotationRestartHash, AnnotationHeartbeat, AnnotationZone, AnnotationRack,
+		LabelMemberID, LabelStoreID, LabelClusterID,
+	} {
 		assert.Empty(t, validation.IsQualifiedName(key))
 	}
 }
@@ -133,5 +136,6 @@ func TestLabels(t *testing.T) {
 
 func TestPaths(t *testing.T) {
 	assert.True(t, strings.HasPrefix(LauncherPath, LauncherDir+"/"))
-	assert.True(t, strings.HasPrefix(DataDir, StateDir+"/"), "a store's data directory must be empty at its first start, so what is remembered stands beside it")
+	assert.True(t, strings.HasPrefix(DataDir, StateDir+"/"),
+		"a store's data directory must be empty at its first start, so what is remembered stands beside it")
 }

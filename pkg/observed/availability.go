@@ -91,7 +91,8 @@ func (c *Cluster) IsVolumeLost(m *Member) bool {
 	case claim.Status.Phase == corev1.ClaimLost:
 		return true
 	case m.Pod != nil && m.Pod.Spec.NodeName != "":
-		return IsNodeNotReady(c.Nodes[m.Pod.Spec.NodeName]) && (c.Volumes[claim.Spec.VolumeName] == nil || c.IsPinnedToNode(m))
+		return IsNodeNotReady(c.Nodes[m.Pod.Spec.NodeName]) &&
+			(c.Volumes[claim.Spec.VolumeName] == nil || c.IsPinnedToNode(m))
 	}
 	nodeName := nodeOfLocalVolume(claim, c.Volumes[claim.Spec.VolumeName])
 	if nodeName == "" {
@@ -115,11 +116,13 @@ const annotationSelectedNode = "volume.kubernetes.io/selected-node"
 // nodeOfLocalVolume returns the only node that can use a claim's volume, or "" if there are several or that
 // is uncertain.
 func nodeOfLocalVolume(claim *corev1.PersistentVolumeClaim, v *corev1.PersistentVolume) string {
-	if v == nil || v.Spec.NodeAffinity == nil || v.Spec.NodeAffinity.Required == nil || len(v.Spec.NodeAffinity.Required.NodeSelectorTerms) != 1 {
+	if v == nil || v.Spec.NodeAffinity == nil || v.Spec.NodeAffinity.Required == nil ||
+		len(v.Spec.NodeAffinity.Required.NodeSelectorTerms) != 1 {
 		return ""
 	}
 	for _, r := range v.Spec.NodeAffinity.Required.NodeSelectorTerms[0].MatchExpressions {
-		if r.Operator == corev1.NodeSelectorOpIn && len(r.Values) == 1 && (r.Key == corev1.LabelHostname || r.Values[0] == claim.Annotations[annotationSelectedNode]) {
+		if r.Operator == corev1.NodeSelectorOpIn && len(r.Values) == 1 &&
+			(r.Key == corev1.LabelHostname || r.Values[0] == claim.Annotations[annotationSelectedNode]) {
 			return r.Values[0]
 		}
 	}
@@ -155,5 +158,6 @@ func (c *Cluster) CheckReschedulable(m *Member) error {
 	if !c.IsOnCordonedNode(m.Pod) || !c.IsPinnedToNode(m) {
 		return nil
 	}
-	return fmt.Errorf("node %s is cordoned, and the volume of pod %s is there, so the pod could not start again", m.Pod.Spec.NodeName, m.Name)
+	return fmt.Errorf("node %s is cordoned, and the volume of pod %s is there, so the pod could not start again",
+		m.Pod.Spec.NodeName, m.Name)
 }

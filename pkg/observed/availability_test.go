@@ -18,7 +18,9 @@ import (
 func TestIsVolumeLost(t *testing.T) {
 	on := func(key, value string) *corev1.VolumeNodeAffinity {
 		return &corev1.VolumeNodeAffinity{Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
-			MatchExpressions: []corev1.NodeSelectorRequirement{{Key: key, Operator: corev1.NodeSelectorOpIn, Values: []string{value}}}}}}}
+			MatchExpressions: []corev1.NodeSelectorRequirement{{
+				Key: key, Operator: corev1.NodeSelectorOpIn, Values: []string{value},
+			}}}}}}
 	}
 	local, zonal := on(corev1.LabelHostname, "node-1"), on(corev1.LabelTopologyZone, "a")
 	silent := Node("node-1")
@@ -33,22 +35,49 @@ func TestIsVolumeLost(t *testing.T) {
 		phase    corev1.PersistentVolumeClaimPhase
 		want     bool
 	}{
-		"its node is well":                           {OnNode("node-1"), local, Node("node-1"), Node("node-0"), corev1.ClaimBound, false},
-		"its node does not answer":                   {OnNode("node-1"), local, silent, Node("node-0"), corev1.ClaimBound, true},
-		"its node does not, and the volume can move": {OnNode("node-1"), zonal, silent, Node("node-0"), corev1.ClaimBound, false},
-		"no node takes it":                           {Unschedulable("no room"), local, Node("node-1"), Node("node-0"), corev1.ClaimBound, false},
-		"the volume's node does not answer":          {Unschedulable("no room"), local, silent, Node("node-0"), corev1.ClaimBound, true},
-		"the volume's node is gone":                  {Unschedulable("no room"), local, nil, Node("node-0"), corev1.ClaimBound, true},
-		"nodes have other names than hosts":          {Unschedulable("no room"), local, nil, elsewhere, corev1.ClaimBound, false},
-		"the volume is in a zone":                    {Unschedulable("no room"), zonal, nil, Node("node-0"), corev1.ClaimBound, false},
-		"the claim has lost it":                      {OnNode("node-1"), local, Node("node-1"), Node("node-0"), corev1.ClaimLost, true},
+		"its node is well": {
+			pod: OnNode("node-1"), affinity: local, node: Node("node-1"), other: Node("node-0"),
+			phase: corev1.ClaimBound,
+		},
+		"its node does not answer": {
+			pod: OnNode("node-1"), affinity: local, node: silent, other: Node("node-0"), phase: corev1.ClaimBound,
+			want: true,
+		},
+		"its node does not, and the volume can move": {
+			pod: OnNode("node-1"), affinity: zonal, node: silent, other: Node("node-0"), phase: corev1.ClaimBound,
+		},
+		"no node takes it": {
+			pod: Unschedulable("no room"), affinity: local, node: Node("node-1"), other: Node("node-0"),
+			phase: corev1.ClaimBound,
+		},
+		"the volume's node does not answer": {
+			pod: Unschedulable("no room"), affinity: local, node: silent, other: Node("node-0"),
+			phase: corev1.ClaimBound, want: true,
+		},
+		"the volume's node is gone": {
+			pod: Unschedulable("no room"), affinity: local, other: Node("node-0"), phase: corev1.ClaimBound, want: true,
+		},
+		"nodes have other names than hosts": {
+			pod: Unschedulable("no room"), affinity: local, other: elsewhere, phase: corev1.ClaimBound,
+		},
+		"the volume is in a zone": {
+			pod: Unschedulable("no room"), affinity: zonal, other: Node("node-0"), phase: corev1.ClaimBound,
+		},
+		"the claim has lost it": {
+			pod: OnNode("node-1"), affinity: local, node: Node("node-1"), other: Node("node-0"),
+			phase: corev1.ClaimLost, want: true,
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			cc := Cluster("demo")
-			f := NewFakeDependencies(test.other, Pod(cc, naming.PD, 0, OnNode("node-0")), Pod(cc, naming.PD, 1, test.pod),
+			f := NewFakeDependencies(test.other, Pod(cc, naming.PD, 0, OnNode("node-0")),
+				Pod(cc, naming.PD, 1, test.pod),
 				Claim(cc, naming.PD, 1, func(p *corev1.PersistentVolumeClaim) { p.Status.Phase = test.phase }),
-				&corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: "pv-pd-1"}, Spec: corev1.PersistentVolumeSpec{NodeAffinity: test.affinity}})
+				&corev1.PersistentVolume{
+					ObjectMeta: metav1.ObjectMeta{Name: "pv-pd-1"},
+					Spec:       corev1.PersistentVolumeSpec{NodeAffinity: test.affinity},
+				})
 			if test.node != nil {
 				f.Add(test.node)
 			}
@@ -61,7 +90,11 @@ func TestIsVolumeLost(t *testing.T) {
 // A pod cannot start again if its node is cordoned and its volume is local to that node.
 func TestCannotReschedule(t *testing.T) {
 	in := func(key string, values ...string) corev1.NodeSelectorTerm {
-		return corev1.NodeSelectorTerm{MatchExpressions: []corev1.NodeSelectorRequirement{{Key: key, Operator: corev1.NodeSelectorOpIn, Values: values}}}
+		return corev1.NodeSelectorTerm{
+			MatchExpressions: []corev1.NodeSelectorRequirement{{
+				Key: key, Operator: corev1.NodeSelectorOpIn, Values: values,
+			}},
+		}
 	}
 	reached := func(terms ...corev1.NodeSelectorTerm) *corev1.VolumeNodeAffinity {
 		return &corev1.VolumeNodeAffinity{Required: &corev1.NodeSelector{NodeSelectorTerms: terms}}
@@ -72,23 +105,27 @@ func TestCannotReschedule(t *testing.T) {
 		affinity *corev1.VolumeNodeAffinity
 		want     bool
 	}{
-		"by its host name":        {false, reached(in(corev1.LabelHostname, "node-1")), true},
-		"by a driver's own label": {false, reached(in("topology.example.com/node", "node-1")), true},
-		"by the node's name":      {false, reached(field), true},
-		"the node is open":        {true, reached(in(corev1.LabelHostname, "node-1")), false},
-		"in a zone":               {false, reached(in(corev1.LabelTopologyZone, "a")), false},
-		"from two nodes":          {false, reached(in(corev1.LabelHostname, "node-1", "node-2")), false},
-		"from another as well":    {false, reached(in(corev1.LabelHostname, "node-1"), in(corev1.LabelHostname, "node-2")), false},
-		"from everywhere":         {false, nil, false},
-		"no term at all":          {false, reached(), false},
+		"by its host name":        {affinity: reached(in(corev1.LabelHostname, "node-1")), want: true},
+		"by a driver's own label": {affinity: reached(in("topology.example.com/node", "node-1")), want: true},
+		"by the node's name":      {affinity: reached(field), want: true},
+		"the node is open":        {open: true, affinity: reached(in(corev1.LabelHostname, "node-1"))},
+		"in a zone":               {affinity: reached(in(corev1.LabelTopologyZone, "a"))},
+		"from two nodes":          {affinity: reached(in(corev1.LabelHostname, "node-1", "node-2"))},
+		"from another as well": {
+			affinity: reached(in(corev1.LabelHostname, "node-1"), in(corev1.LabelHostname, "node-2")),
+		},
+		"from everywhere": {},
+		"no term at all":  {affinity: reached()},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			cc := Cluster("demo")
 			node := Node("node-1")
 			node.Spec.Unschedulable = !test.open
-			f := NewFakeDependencies(node, Pod(cc, naming.Store, 0, OnNode("node-1")), Claim(cc, naming.Store, 0), &corev1.PersistentVolume{
-				ObjectMeta: metav1.ObjectMeta{Name: "pv-store-0"}, Spec: corev1.PersistentVolumeSpec{NodeAffinity: test.affinity}})
+			f := NewFakeDependencies(node, Pod(cc, naming.Store, 0, OnNode("node-1")), Claim(cc, naming.Store, 0),
+				&corev1.PersistentVolume{
+					ObjectMeta: metav1.ObjectMeta{Name: "pv-store-0"},
+					Spec:       corev1.PersistentVolumeSpec{NodeAffinity: test.affinity}})
 			c := f.Observe(cc, nil)
 			assert.Equal(t, test.want, c.CheckReschedulable(c.Store.Member(0)) != nil)
 		})

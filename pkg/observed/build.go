@@ -52,14 +52,21 @@ type Source interface {
 
 // Build reads everything about a cluster once. The object must be a copy with defaults filled in. The state
 // may be nil.
-func Build(source Source, object *v1alpha1.CellCluster, state *pdstate.Snapshot, settings Settings, now time.Time) *Cluster {
+func Build(
+	source Source, object *v1alpha1.CellCluster, state *pdstate.Snapshot, settings Settings, now time.Time,
+) *Cluster {
 	ns, name := object.Namespace, object.Name
 	c := &Cluster{
 		Now:      now,
 		Object:   object,
 		Settings: settings,
-		PD:       MemberSet{Component: naming.PD, cluster: name, StatefulSet: source.StatefulSet(ns, naming.Workload(name, naming.PD))},
-		Store:    MemberSet{Component: naming.Store, cluster: name, StatefulSet: source.StatefulSet(ns, naming.Workload(name, naming.Store))},
+		PD: MemberSet{
+			Component: naming.PD, cluster: name, StatefulSet: source.StatefulSet(ns, naming.Workload(name, naming.PD)),
+		},
+		Store: MemberSet{
+			Component: naming.Store, cluster: name,
+			StatefulSet: source.StatefulSet(ns, naming.Workload(name, naming.Store)),
+		},
 		Proxy: Proxies{
 			Deployment: source.Deployment(ns, naming.Workload(name, naming.Proxy)),
 			Autoscaler: source.Autoscaler(ns, naming.Workload(name, naming.Proxy)),
@@ -134,7 +141,9 @@ func (c *Cluster) addBudgets(source Source) {
 			c.OtherBudgets = append(c.OtherBudgets, b)
 		}
 	}
-	slices.SortFunc(c.OtherBudgets, func(a, b *policyv1.PodDisruptionBudget) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(c.OtherBudgets, func(a, b *policyv1.PodDisruptionBudget) int {
+		return strings.Compare(a.Name, b.Name)
+	})
 }
 
 func (c *Cluster) addPods(pods []*corev1.Pod) {
@@ -236,7 +245,8 @@ func (c *Cluster) markOldSpecs() {
 			continue
 		}
 		for _, m := range set.WithPods() {
-			m.HasOldSpec = m.NeedsRemount || !desired.IsUpToDate(m.Pod.Annotations, set.StatefulSet.Spec.Template.Annotations)
+			m.HasOldSpec = m.NeedsRemount ||
+				!desired.IsUpToDate(m.Pod.Annotations, set.StatefulSet.Spec.Template.Annotations)
 		}
 	}
 }

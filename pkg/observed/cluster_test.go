@@ -31,7 +31,9 @@ func TestBuild(t *testing.T) {
 	strange := Claim(cc, naming.Store, 0)
 	strange.Name = "backup-demo-store-0"
 	f.Add(strange, Node("node-1"), Node("node-9"),
-		&corev1.PersistentVolume{ObjectMeta: objectMeta("pv-pd-2")}, &corev1.PersistentVolume{ObjectMeta: objectMeta("pv-x")})
+		&corev1.PersistentVolume{ObjectMeta: objectMeta("pv-pd-2")}, &corev1.PersistentVolume{
+			ObjectMeta: objectMeta("pv-x"),
+		})
 	c := f.Observe(cc, PDState(cc, Stores(3)))
 
 	assert.Equal(t, []int32{0, 1, 2}, podOrdinals(&c.PD))
@@ -69,7 +71,8 @@ func TestBuildWithoutObjects(t *testing.T) {
 	assert.Nil(t, c.Proxy.Deployment)
 	assert.Nil(t, c.StartConfigMap)
 	assert.Zero(t, c.PD.Replicas())
-	assert.Zero(t, c.PD.ReadyReplicas()+c.PD.UpdatedReplicas()+c.Proxy.ReadyReplicas()+c.Proxy.UpdatedReplicas()+c.PD.KnownReplicas())
+	assert.Zero(t, c.PD.ReadyReplicas()+c.PD.UpdatedReplicas()+c.Proxy.ReadyReplicas()+
+		c.Proxy.UpdatedReplicas()+c.PD.KnownReplicas())
 	assert.Empty(t, c.Stores())
 	assert.Empty(t, c.PD.MissingClass+c.Store.MissingClass)
 }
@@ -87,16 +90,31 @@ func TestMissingClass(t *testing.T) {
 		claims []runtime.Object
 		want   string
 	}{
-		"none named":                   {nil, nil, ""},
-		"none wanted":                  {new(""), nil, ""},
-		"there":                        {new("there"), nil, ""},
-		"missing":                      {new("gone"), nil, "gone"},
-		"missing, and all are bound":   {new("gone"), []runtime.Object{Claim(cc, naming.Store, 0)}, ""},
-		"missing, and one waits":       {new("gone"), []runtime.Object{Claim(cc, naming.Store, 0), Claim(cc, naming.Store, 1, waiting(new("gone")))}, "gone"},
-		"one waits for another's":      {new("gone"), []runtime.Object{Claim(cc, naming.Store, 1, waiting(new("there")))}, ""},
-		"one waits without a class":    {new("gone"), []runtime.Object{Claim(cc, naming.Store, 1, waiting(nil))}, ""},
-		"one waits for the default":    {nil, []runtime.Object{Claim(cc, naming.Store, 1, waiting(new("default")))}, "default"},
-		"two wait for different names": {nil, []runtime.Object{Claim(cc, naming.Store, 0, waiting(new("b"))), Claim(cc, naming.Store, 1, waiting(new("a")))}, "b"},
+		"none named":                 {},
+		"none wanted":                {asked: new("")},
+		"there":                      {asked: new("there")},
+		"missing":                    {asked: new("gone"), want: "gone"},
+		"missing, and all are bound": {asked: new("gone"), claims: []runtime.Object{Claim(cc, naming.Store, 0)}},
+		"missing, and one waits": {
+			asked:  new("gone"),
+			claims: []runtime.Object{Claim(cc, naming.Store, 0), Claim(cc, naming.Store, 1, waiting(new("gone")))},
+			want:   "gone",
+		},
+		"one waits for another's": {
+			asked: new("gone"), claims: []runtime.Object{Claim(cc, naming.Store, 1, waiting(new("there")))},
+		},
+		"one waits without a class": {
+			asked: new("gone"), claims: []runtime.Object{Claim(cc, naming.Store, 1, waiting(nil))},
+		},
+		"one waits for the default": {
+			claims: []runtime.Object{Claim(cc, naming.Store, 1, waiting(new("default")))}, want: "default",
+		},
+		"two wait for different names": {
+			claims: []runtime.Object{
+				Claim(cc, naming.Store, 0, waiting(new("b"))), Claim(cc, naming.Store, 1, waiting(new("a"))),
+			},
+			want: "b",
+		},
 	}
 	for name, test := range tests {
 		cc.Spec.Store.StorageClassName = test.asked
@@ -109,8 +127,10 @@ func TestMissingClass(t *testing.T) {
 func TestReplicaCounts(t *testing.T) {
 	cc := Cluster("demo", Bootstrapped)
 	f := Settled(cc)
-	f.Add(Pod(cc, naming.Store, 0, Ready, Outdated), Pod(cc, naming.Store, 1, Running), Pod(cc, naming.Store, 2, Ready, Terminating),
-		Pod(cc, naming.Proxy, 0, Ready, Outdated, Named("demo-proxy-7d9f-0")), Pod(cc, naming.Proxy, 0, Failed("Evicted", "low on memory"), Named("demo-proxy-7d9f-x")))
+	f.Add(Pod(cc, naming.Store, 0, Ready, Outdated), Pod(cc, naming.Store, 1, Running),
+		Pod(cc, naming.Store, 2, Ready, Terminating),
+		Pod(cc, naming.Proxy, 0, Ready, Outdated, Named("demo-proxy-7d9f-0")),
+		Pod(cc, naming.Proxy, 0, Failed("Evicted", "low on memory"), Named("demo-proxy-7d9f-x")))
 	c := f.Observe(cc, nil)
 	assert.Len(t, c.Proxy.Pods, 2, "one that was evicted has been replaced, and stays as an object")
 	assert.EqualValues(t, 1, c.Store.ReadyReplicas())
@@ -125,7 +145,8 @@ func TestReplicaCounts(t *testing.T) {
 // A deleted StatefulSet gets back all members that still have a pod or a claim.
 func TestKnownReplicas(t *testing.T) {
 	c := Cluster("demo")
-	f := NewFakeDependencies(Pod(c, naming.Store, 1), Claim(c, naming.Store, 3), Claim(c, naming.Store, 5, Retired), Claim(c, naming.PD, 8))
+	f := NewFakeDependencies(Pod(c, naming.Store, 1), Claim(c, naming.Store, 3), Claim(c, naming.Store, 5, Retired),
+		Claim(c, naming.PD, 8))
 	assert.EqualValues(t, 4, new(f.Observe(c, nil).Store).KnownReplicas())
 	f.Add(Pod(c, naming.Store, 5))
 	assert.EqualValues(t, 6, new(f.Observe(c, nil).Store).KnownReplicas())
@@ -144,15 +165,25 @@ func TestStoresUnknown(t *testing.T) {
 		state           *pdstate.Snapshot
 		silent, unknown string // substrings of the messages; "" for no message
 	}{
-		"never asked":          {nil, "PD has not answered yet", "PD has not answered yet"},
-		"never answered":       {&pdstate.Snapshot{}, "PD has not answered yet", "PD has not answered yet"},
-		"answers":              {PDState(cc, Stores(3)), "", ""},
-		"answers no more":      {PDState(cc, Stores(3), Unreachable), "connection refused", "connection refused"},
-		"answered long ago":    {PDState(cc, Stores(3), Stale), "", "PD's last answer is too old"},
-		"has elected just now": {PDState(cc, Stores(3), NewlyElectedLeader), "", "has just become the leader"},
-		"elected, all heard":   {PDState(cc, Stores(3), func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) { s.LeaderSince = Now() }), "", ""},
-		"one is silent":        {PDState(cc, Stores(3), SetStore(2, NotReporting)), "", ""},
-		"not loaded":           {PDState(cc), "has not loaded the cluster", "has not loaded the cluster"},
+		"never asked": {silent: "PD has not answered yet", unknown: "PD has not answered yet"},
+		"never answered": {
+			state: &pdstate.Snapshot{}, silent: "PD has not answered yet", unknown: "PD has not answered yet",
+		},
+		"answers": {state: PDState(cc, Stores(3))},
+		"answers no more": {
+			state: PDState(cc, Stores(3), Unreachable), silent: "connection refused", unknown: "connection refused",
+		},
+		"answered long ago": {state: PDState(cc, Stores(3), Stale), unknown: "PD's last answer is too old"},
+		"has elected just now": {
+			state: PDState(cc, Stores(3), NewlyElectedLeader), unknown: "has just become the leader",
+		},
+		"elected, all heard": {
+			state: PDState(cc, Stores(3), func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) { s.LeaderSince = Now() }),
+		},
+		"one is silent": {state: PDState(cc, Stores(3), SetStore(2, NotReporting))},
+		"not loaded": {
+			state: PDState(cc), silent: "has not loaded the cluster", unknown: "has not loaded the cluster",
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -186,14 +217,16 @@ func TestHeartbeatLimit(t *testing.T) {
 		return func(p *corev1.Pod) { p.Annotations[naming.AnnotationHeartbeat] = interval }
 	}
 	f := NewFakeDependencies(Pod(c, naming.Store, 0, every("5s")), Pod(c, naming.Store, 1, every("5s")))
-	assert.Equal(t, 20*time.Second, f.Observe(c, nil).HeartbeatLimit(), "no pod has been restarted with the new interval")
+	assert.Equal(t, 20*time.Second, f.Observe(c, nil).HeartbeatLimit(),
+		"no pod has been restarted with the new interval")
 	f.Add(Pod(c, naming.Store, 1, every("30s")))
 	assert.Equal(t, 95*time.Second, f.Observe(c, nil).HeartbeatLimit(), "the slowest decides")
 }
 
 func TestStores(t *testing.T) {
 	cc := Cluster("demo", Bootstrapped)
-	c := NewFakeDependencies().Observe(cc, PDState(cc, Stores(6), SetStore(2, InState(pdapi.Down)), SetStore(3, InState(pdapi.Tombstone)), SetStore(4, NotReporting), SetStore(5, NoHeartbeatYet)))
+	c := NewFakeDependencies().Observe(cc, PDState(cc, Stores(6), SetStore(2, InState(pdapi.Down)),
+		SetStore(3, InState(pdapi.Tombstone)), SetStore(4, NotReporting), SetStore(5, NoHeartbeatYet)))
 	assert.Equal(t, []uint64{1, 2, 4, 5, 6}, storeIDs(c.Stores()))
 	assert.Equal(t, []uint64{1, 6}, storeIDs(c.UpStores()))
 	require.NotNil(t, c.Store.Named("demo-store-1").Store)
@@ -251,7 +284,9 @@ func TestPDLeaderPod(t *testing.T) {
 func TestProxyProbeAddress(t *testing.T) {
 	p := Pod(Cluster("demo"), naming.Proxy, 0, Ready)
 	assert.Equal(t, "10.0.3.1:6379", observed.ProxyProbeAddress(p))
-	p.Status.ContainerStatuses = append(p.Status.ContainerStatuses, corev1.ContainerStatus{Name: naming.GatewayContainer})
+	p.Status.ContainerStatuses = append(p.Status.ContainerStatuses, corev1.ContainerStatus{
+		Name: naming.GatewayContainer,
+	})
 	assert.Equal(t, "10.0.3.1:6377", observed.ProxyProbeAddress(p), "the gateway may want a password at the other port")
 }
 
@@ -262,11 +297,21 @@ func TestForeignPD(t *testing.T) {
 		state      func(*v1alpha1.CellCluster) *pdstate.Snapshot
 		foreign    bool
 	}{
-		"nothing remembered":     {"", func(cc *v1alpha1.CellCluster) *pdstate.Snapshot { return PDState(cc) }, false},
-		"nothing known":          {ClusterID, func(*v1alpha1.CellCluster) *pdstate.Snapshot { return nil }, false},
-		"the same":               {ClusterID, func(cc *v1alpha1.CellCluster) *pdstate.Snapshot { return PDState(cc) }, false},
-		"another":                {"ab", func(cc *v1alpha1.CellCluster) *pdstate.Snapshot { return PDState(cc) }, true},
-		"members without any id": {ClusterID, func(cc *v1alpha1.CellCluster) *pdstate.Snapshot { return PDState(cc, dropClusterIDs) }, false},
+		"nothing remembered": {state: func(cc *v1alpha1.CellCluster) *pdstate.Snapshot { return PDState(cc) }},
+		"nothing known": {
+			remembered: ClusterID, state: func(*v1alpha1.CellCluster) *pdstate.Snapshot { return nil },
+		},
+		"the same": {
+			remembered: ClusterID, state: func(cc *v1alpha1.CellCluster) *pdstate.Snapshot { return PDState(cc) },
+		},
+		"another": {
+			remembered: "ab", state: func(cc *v1alpha1.CellCluster) *pdstate.Snapshot { return PDState(cc) },
+			foreign: true,
+		},
+		"members without any id": {
+			remembered: ClusterID,
+			state:      func(cc *v1alpha1.CellCluster) *pdstate.Snapshot { return PDState(cc, dropClusterIDs) },
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -308,7 +353,8 @@ func TestPDUnavailableMessages(t *testing.T) {
 	c.Status.PD.Members = map[string]v1alpha1.PDMember{"demo-pd-0": {}, "demo-pd-1": {}}
 	state := PDState(c, Unreachable)
 	state.Err = pdapi.ErrNoLeader
-	assert.ErrorContains(t, NewFakeDependencies().Observe(c, state).CheckPD(), "needs 2 of the 2 members with their volumes")
+	assert.ErrorContains(t, NewFakeDependencies().Observe(c, state).CheckPD(),
+		"needs 2 of the 2 members with their volumes")
 }
 
 // errorText returns the message of an error, or "" for nil.

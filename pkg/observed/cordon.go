@@ -35,8 +35,10 @@ func (c *Cluster) EvictionRefused() string {
 			continue
 		}
 		for _, b := range c.OtherBudgets {
-			if selector, err := metav1.LabelSelectorAsSelector(b.Spec.Selector); err == nil && selector.Matches(labels.Set(p.Labels)) {
-				return fmt.Sprintf("node %s is cordoned, and Kubernetes refuses to evict pod %s: PodDisruptionBudget %s covers the pod in addition to the operator's own budget; "+
+			selector, err := metav1.LabelSelectorAsSelector(b.Spec.Selector)
+			if err == nil && selector.Matches(labels.Set(p.Labels)) {
+				return fmt.Sprintf("node %s is cordoned, and Kubernetes refuses to evict pod %s: "+
+					"PodDisruptionBudget %s covers the pod in addition to the operator's own budget; "+
 					"delete %s, or exclude the pod from its selector", p.Spec.NodeName, p.Name, b.Name, b.Name)
 			}
 		}

@@ -23,11 +23,18 @@ func TestEvictionRefused(t *testing.T) {
 		cordoned bool
 		message  string
 	}{
-		"it covers a pod on a cordoned node": {all, true, "PodDisruptionBudget everything covers the pod"},
-		"it covers a store":                  {&metav1.LabelSelector{MatchLabels: naming.SelectorLabels("demo", naming.Store)}, true, "refuses to evict pod demo-store-1"},
-		"nobody empties a node":              {all, false, ""},
-		"it covers others":                   {&metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}, true, ""},
-		"it covers nothing":                  {nil, true, ""},
+		"it covers a pod on a cordoned node": {
+			selector: all, cordoned: true, message: "PodDisruptionBudget everything covers the pod",
+		},
+		"it covers a store": {
+			selector: &metav1.LabelSelector{MatchLabels: naming.SelectorLabels("demo", naming.Store)}, cordoned: true,
+			message: "refuses to evict pod demo-store-1",
+		},
+		"nobody empties a node": {selector: all},
+		"it covers others": {
+			selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}, cordoned: true,
+		},
+		"it covers nothing": {cordoned: true},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -184,14 +184,16 @@ func (c *Cluster) checkCells(minReplicas int) error {
 // IsStoreServing reports whether the store in a pod is Up and has sent PD a heartbeat since it started. If
 // the pod is not ready, the heartbeat must also be newer than that.
 func (c *Cluster) IsStoreServing(m *Member) bool {
-	if !c.IsBootstrapped() || !c.AreStoresKnown() || m.Store == nil || m.Pod.DeletionTimestamp != nil || StartedAt(m.Pod).IsZero() {
+	if !c.IsBootstrapped() || !c.AreStoresKnown() || m.Store == nil || m.Pod.DeletionTimestamp != nil ||
+		StartedAt(m.Pod).IsZero() {
 		return false
 	}
 	since := StartedAt(m.Pod)
 	if failing := ReadinessChangedAt(m.Pod); !IsPodReady(m.Pod) && failing.After(since) {
 		since = failing
 	}
-	return m.Store.State == pdapi.Up && c.PDState.Freshness(m.Store) == pdstate.Fresh && m.Store.LastHeartbeat.After(since)
+	return m.Store.State == pdapi.Up && c.PDState.Freshness(m.Store) == pdstate.Fresh &&
+		m.Store.LastHeartbeat.After(since)
 }
 
 // LeaderCount returns how many cells a store leads, from the last reports of the cells.

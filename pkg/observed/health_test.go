@@ -68,43 +68,94 @@ func TestUnhealthy(t *testing.T) {
 		state StateModifier
 		want  string
 	}{
-		"full health": {nil, nil, ""},
+		"full health": {},
 
-		"PD does not answer":  {nil, Unreachable, "PD does not answer: connection refused"},
-		"PD's answer is old":  {nil, Stale, "PD's last answer is too old"},
-		"PD's leader is new":  {nil, NewlyElectedLeader, "PD demo-pd-0 has just become the leader, and not all stores have reported to it yet"},
-		"no StatefulSet: PD":  {withoutSet(naming.PD), nil, "the pd StatefulSet does not exist"},
-		"no StatefulSet":      {withoutSet(naming.Store), nil, "the store StatefulSet does not exist"},
-		"a PD is missing":     {without(naming.PD, 1), nil, "2 of 3 pd pods exist"},
-		"a store is missing":  {without(naming.Store, 2), nil, "2 of 3 store pods exist"},
-		"a store too many":    {pod(naming.Store, 3, Ready), nil, "4 of 3 store pods exist"},
-		"a PD is not ready":   {pod(naming.PD, 1, Running), nil, "pod demo-pd-1 is not ready"},
-		"a store is starting": {pod(naming.Store, 1), nil, "pod demo-store-1 is not ready"},
-		"a ready pod goes":    {pod(naming.Store, 1, Ready, Terminating), nil, "pod demo-store-1 is not ready"},
+		"PD does not answer": {state: Unreachable, want: "PD does not answer: connection refused"},
+		"PD's answer is old": {state: Stale, want: "PD's last answer is too old"},
+		"PD's leader is new": {
+			state: NewlyElectedLeader,
+			want:  "PD demo-pd-0 has just become the leader, and not all stores have reported to it yet",
+		},
+		"no StatefulSet: PD":  {stand: withoutSet(naming.PD), want: "the pd StatefulSet does not exist"},
+		"no StatefulSet":      {stand: withoutSet(naming.Store), want: "the store StatefulSet does not exist"},
+		"a PD is missing":     {stand: without(naming.PD, 1), want: "2 of 3 pd pods exist"},
+		"a store is missing":  {stand: without(naming.Store, 2), want: "2 of 3 store pods exist"},
+		"a store too many":    {stand: pod(naming.Store, 3, Ready), want: "4 of 3 store pods exist"},
+		"a PD is not ready":   {stand: pod(naming.PD, 1, Running), want: "pod demo-pd-1 is not ready"},
+		"a store is starting": {stand: pod(naming.Store, 1), want: "pod demo-store-1 is not ready"},
+		"a ready pod goes":    {stand: pod(naming.Store, 1, Ready, Terminating), want: "pod demo-store-1 is not ready"},
 
-		"ready since PD was asked":            {pod(naming.Store, 0, becameReadyAt(asked)), nil, "PD has not been asked since the readiness of pod demo-store-0 changed"},
-		"ready just before PD was asked":      {pod(naming.Store, 0, becameReadyAt(asked.Add(-time.Nanosecond))), nil, ""},
-		"a PD is ready since PD was asked":    {pod(naming.PD, 2, becameReadyAt(Now())), nil, "PD has not been asked since the readiness of pod demo-pd-2 changed"},
-		"started since the heartbeat":         {pod(naming.Store, 0, startedAt(heard.Add(time.Millisecond))), nil, "store 1 has not reported to PD since its start"},
-		"started at the heartbeat's moment":   {pod(naming.Store, 0, startedAt(heard)), nil, "store 1 has not reported to PD since its start"},
-		"started just before the heartbeat":   {pod(naming.Store, 0, startedAt(heard.Add(-time.Second))), nil, ""},
-		"a member more than pods":             {nil, changePDState(func(s *pdstate.Snapshot) { s.Members = append(s.Members, PDMember(c, 3)) }), "PD has 4 members and 3 pods"},
-		"a member less than pods":             {nil, changePDState(func(s *pdstate.Snapshot) { s.Members = s.Members[1:] }), "PD has 2 members and 3 pods"},
-		"another's member":                    {nil, changePDState(func(s *pdstate.Snapshot) { s.Members[1] = PDMember(c, 7) }), "PD has no member in pod demo-pd-1"},
-		"another's store":                     {nil, changePDState(func(s *pdstate.Snapshot) { s.Stores[1].Address = Store(9, 7).Address }), "PD knows no store in pod demo-store-1"},
-		"a store less than pods":              {nil, changePDState(func(s *pdstate.Snapshot) { s.Stores = s.Stores[1:] }), "PD knows 2 stores and there are 3 pods"},
-		"a store more than pods":              {nil, Stores(4), "PD knows 7 stores and there are 3 pods"},
-		"a tombstone is nobody":               {nil, changePDState(func(s *pdstate.Snapshot) { s.Stores = append(s.Stores, pdapi.Store{ID: 9, State: pdapi.Tombstone}) }), ""},
-		"a store is drained":                  {nil, SetStore(2, InState(pdapi.Down)), "store 2 is Down"},
-		"a store is silent":                   {nil, SetStore(2, NotReporting), "store 2 does not report to PD"},
-		"a store was never heard":             {nil, SetStore(2, NoHeartbeatYet), "store 2 does not report to PD"},
-		"the cells are not known":             {nil, changePDState(func(s *pdstate.Snapshot) { s.Cells, s.CellsAt = nil, time.Time{} }), "PD has not been asked about the cells yet"},
-		"a cell is without a leader":          {nil, changeFirstCell(func(c *pdapi.Cell) { c.Leader = nil }), "cell 100 has not reported to PD"},
-		"a cell has a dead replica":           {nil, changeFirstCell(func(c *pdapi.Cell) { c.DownPeers = []pdapi.DownPeer{{Peer: c.Peers[0]}} }), "cell 100 has a replica that is down"},
-		"a cell has a replica on its way":     {nil, changeFirstCell(func(c *pdapi.Cell) { c.PendingPeers = c.Peers[:1] }), "cell 100 has a replica that is being filled"},
-		"a cell lacks a replica":              {nil, changeFirstCell(func(c *pdapi.Cell) { c.Peers = c.Peers[:2] }), "cell 100 has 2 of 3 replicas"},
-		"a cell has a replica too many":       {nil, changeFirstCell(func(c *pdapi.Cell) { c.Peers = append(c.Peers, pdapi.Peer{ID: 9, StoreID: 9}) }), ""},
-		"more replicas than PD has learnt of": {nil, changePDState(func(s *pdstate.Snapshot) { s.System.MaxReplicas = 5 }), "cell 100 has 3 of 5 replicas"},
+		"ready since PD was asked": {
+			stand: pod(naming.Store, 0, becameReadyAt(asked)),
+			want:  "PD has not been asked since the readiness of pod demo-store-0 changed",
+		},
+		"ready just before PD was asked": {stand: pod(naming.Store, 0, becameReadyAt(asked.Add(-time.Nanosecond)))},
+		"a PD is ready since PD was asked": {
+			stand: pod(naming.PD, 2, becameReadyAt(Now())),
+			want:  "PD has not been asked since the readiness of pod demo-pd-2 changed",
+		},
+		"started since the heartbeat": {
+			stand: pod(naming.Store, 0, startedAt(heard.Add(time.Millisecond))),
+			want:  "store 1 has not reported to PD since its start",
+		},
+		"started at the heartbeat's moment": {
+			stand: pod(naming.Store, 0, startedAt(heard)), want: "store 1 has not reported to PD since its start",
+		},
+		"started just before the heartbeat": {stand: pod(naming.Store, 0, startedAt(heard.Add(-time.Second)))},
+		"a member more than pods": {
+			state: changePDState(func(s *pdstate.Snapshot) { s.Members = append(s.Members, PDMember(c, 3)) }),
+			want:  "PD has 4 members and 3 pods",
+		},
+		"a member less than pods": {
+			state: changePDState(func(s *pdstate.Snapshot) { s.Members = s.Members[1:] }),
+			want:  "PD has 2 members and 3 pods",
+		},
+		"another's member": {
+			state: changePDState(func(s *pdstate.Snapshot) { s.Members[1] = PDMember(c, 7) }),
+			want:  "PD has no member in pod demo-pd-1",
+		},
+		"another's store": {
+			state: changePDState(func(s *pdstate.Snapshot) { s.Stores[1].Address = Store(9, 7).Address }),
+			want:  "PD knows no store in pod demo-store-1",
+		},
+		"a store less than pods": {
+			state: changePDState(func(s *pdstate.Snapshot) { s.Stores = s.Stores[1:] }),
+			want:  "PD knows 2 stores and there are 3 pods",
+		},
+		"a store more than pods": {state: Stores(4), want: "PD knows 7 stores and there are 3 pods"},
+		"a tombstone is nobody": {
+			state: changePDState(func(s *pdstate.Snapshot) {
+				s.Stores = append(s.Stores, pdapi.Store{ID: 9, State: pdapi.Tombstone})
+			}),
+		},
+		"a store is drained":      {state: SetStore(2, InState(pdapi.Down)), want: "store 2 is Down"},
+		"a store is silent":       {state: SetStore(2, NotReporting), want: "store 2 does not report to PD"},
+		"a store was never heard": {state: SetStore(2, NoHeartbeatYet), want: "store 2 does not report to PD"},
+		"the cells are not known": {
+			state: changePDState(func(s *pdstate.Snapshot) { s.Cells, s.CellsAt = nil, time.Time{} }),
+			want:  "PD has not been asked about the cells yet",
+		},
+		"a cell is without a leader": {
+			state: changeFirstCell(func(c *pdapi.Cell) { c.Leader = nil }), want: "cell 100 has not reported to PD",
+		},
+		"a cell has a dead replica": {
+			state: changeFirstCell(func(c *pdapi.Cell) { c.DownPeers = []pdapi.DownPeer{{Peer: c.Peers[0]}} }),
+			want:  "cell 100 has a replica that is down",
+		},
+		"a cell has a replica on its way": {
+			state: changeFirstCell(func(c *pdapi.Cell) { c.PendingPeers = c.Peers[:1] }),
+			want:  "cell 100 has a replica that is being filled",
+		},
+		"a cell lacks a replica": {
+			state: changeFirstCell(func(c *pdapi.Cell) { c.Peers = c.Peers[:2] }), want: "cell 100 has 2 of 3 replicas",
+		},
+		"a cell has a replica too many": {
+			state: changeFirstCell(func(c *pdapi.Cell) { c.Peers = append(c.Peers, pdapi.Peer{ID: 9, StoreID: 9}) }),
+		},
+		"more replicas than PD has learnt of": {
+			state: changePDState(func(s *pdstate.Snapshot) { s.System.MaxReplicas = 5 }),
+			want:  "cell 100 has 3 of 5 replicas",
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -131,7 +182,8 @@ func TestUnhealthy(t *testing.T) {
 		"store 2 is Down":                 SetStore(2, InState(pdapi.Down)),
 		"cell 100 has not reported to PD": changeFirstCell(func(c *pdapi.Cell) { c.Leader = nil }),
 	} {
-		assert.Equal(t, name, errorText(Settled(c).Observe(c, PDState(c, Stores(3), state)).CheckHealthForPDRestart()), "for PD, cells may lack replicas")
+		assert.Equal(t, name, errorText(Settled(c).Observe(c, PDState(c, Stores(3), state)).CheckHealthForPDRestart()),
+			"for PD, cells may lack replicas")
 	}
 }
 
@@ -150,7 +202,8 @@ func TestStoreInPod(t *testing.T) {
 	cc := Cluster("demo", Bootstrapped)
 	dead := Store(9, 1)
 	dead.State = pdapi.Tombstone
-	c := Settled(cc).Observe(cc, PDState(cc, Stores(3), changePDState(func(s *pdstate.Snapshot) { s.Stores = append([]pdapi.Store{dead}, s.Stores...) })))
+	c := Settled(cc).Observe(cc, PDState(cc, Stores(3),
+		changePDState(func(s *pdstate.Snapshot) { s.Stores = append([]pdapi.Store{dead}, s.Stores...) })))
 	s := c.Store.Named("demo-store-1").Store
 	require.NotNil(t, s)
 	assert.EqualValues(t, 2, s.ID, "not the tombstone that was there before")

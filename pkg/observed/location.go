@@ -46,6 +46,7 @@ func (c *Cluster) markRelocatedStores() {
 	for _, m := range c.Store.WithPods() {
 		node := c.Nodes[m.Pod.Spec.NodeName]
 		annotated, ok := AnnotatedLocation(m.Pod)
-		m.HasNewLocation = ok && node != nil && LocationOf(c.Object.Spec.Store.LocationLabels, m.Pod.Spec.NodeName, node) != annotated
+		m.HasNewLocation = ok && node != nil &&
+			LocationOf(c.Object.Spec.Store.LocationLabels, m.Pod.Spec.NodeName, node) != annotated
 	}
 }

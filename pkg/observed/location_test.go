@@ -23,12 +23,23 @@ func TestLocationOf(t *testing.T) {
 		node   *corev1.Node
 		want   observed.Location
 	}{
-		"by default":                 {standard, node, observed.Location{Zone: "zone-1", Rack: "n1"}},
-		"a node without a zone":      {standard, Node("n1"), observed.Location{Zone: "default", Rack: "n1"}},
-		"nodes cannot be read":       {standard, nil, observed.Location{Zone: "default", Rack: "n1"}},
-		"a rack of its own":          {&v1alpha1.LocationLabels{Zone: corev1.LabelTopologyZone, Rack: "rack"}, node, observed.Location{Zone: "zone-1", Rack: "r7"}},
-		"a rack that is not there":   {&v1alpha1.LocationLabels{Zone: corev1.LabelTopologyZone, Rack: "other"}, node, observed.Location{Zone: "zone-1", Rack: "n1"}},
-		"empty labels count as none": {&v1alpha1.LocationLabels{Zone: "empty", Rack: "empty"}, node, observed.Location{Zone: "default", Rack: "n1"}},
+		"by default": {labels: standard, node: node, want: observed.Location{Zone: "zone-1", Rack: "n1"}},
+		"a node without a zone": {
+			labels: standard, node: Node("n1"), want: observed.Location{Zone: "default", Rack: "n1"},
+		},
+		"nodes cannot be read": {labels: standard, want: observed.Location{Zone: "default", Rack: "n1"}},
+		"a rack of its own": {
+			labels: &v1alpha1.LocationLabels{Zone: corev1.LabelTopologyZone, Rack: "rack"}, node: node,
+			want: observed.Location{Zone: "zone-1", Rack: "r7"},
+		},
+		"a rack that is not there": {
+			labels: &v1alpha1.LocationLabels{Zone: corev1.LabelTopologyZone, Rack: "other"}, node: node,
+			want: observed.Location{Zone: "zone-1", Rack: "n1"},
+		},
+		"empty labels count as none": {
+			labels: &v1alpha1.LocationLabels{Zone: "empty", Rack: "empty"}, node: node,
+			want: observed.Location{Zone: "default", Rack: "n1"},
+		},
 	}
 	for name, test := range tests {
 		assert.Equal(t, test.want, observed.LocationOf(test.labels, "n1", test.node), name)

@@ -62,7 +62,9 @@ func (s *MemberSet) Named(pod string) *Member {
 }
 
 func (s *MemberSet) find(ordinal int32) (int, bool) {
-	return slices.BinarySearchFunc(s.Members, ordinal, func(m *Member, o int32) int { return cmp.Compare(m.Ordinal, o) })
+	return slices.BinarySearchFunc(s.Members, ordinal, func(m *Member, o int32) int {
+		return cmp.Compare(m.Ordinal, o)
+	})
 }
 
 func (s *MemberSet) newMember(ordinal int32) *Member {
@@ -84,7 +86,8 @@ func (s *MemberSet) withoutRecords() []*Member {
 	for _, m := range s.Members {
 		if m.Pod != nil || m.Claim != nil {
 			own := *m
-			own.State, own.PD, own.Store, own.NotReportingFor, own.ListedCells, own.LastTombstone = Unregistered, nil, nil, 0, nil, 0
+			own.State, own.PD, own.Store, own.NotReportingFor, own.ListedCells, own.LastTombstone = Unregistered,
+				nil, nil, 0, nil, 0
 			out = append(out, &own)
 		}
 	}

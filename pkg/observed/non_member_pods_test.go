@@ -20,11 +20,14 @@ func TestNonMemberPods(t *testing.T) {
 	cc := Cluster("demo")
 	of := func(controller string) PodModifier {
 		return func(p *corev1.Pod) {
-			p.OwnerReferences = []metav1.OwnerReference{{Kind: "StatefulSet", Name: controller, UID: "x", Controller: new(true)}}
+			p.OwnerReferences = []metav1.OwnerReference{{
+				Kind: "StatefulSet", Name: controller, UID: "x", Controller: new(true),
+			}}
 		}
 	}
 	c := NewFakeDependencies(
-		Pod(cc, naming.PD, 0, Ready), Pod(cc, naming.Store, 0, Ready, of("demo-store")), Pod(cc, naming.Proxy, 0, Ready),
+		Pod(cc, naming.PD, 0, Ready), Pod(cc, naming.Store, 0, Ready, of("demo-store")),
+		Pod(cc, naming.Proxy, 0, Ready),
 		Pod(cc, naming.PD, 1, Ready, Named("x-1")),
 		Pod(cc, naming.Store, 1, Ready, of("other")),
 		Pod(cc, naming.Proxy, 1, Ready, func(p *corev1.Pod) { p.OwnerReferences = nil }),

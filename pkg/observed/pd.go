@@ -34,7 +34,8 @@ func (c *Cluster) HeartbeatLimit() time.Duration {
 	for _, p := range c.Store.Pods() {
 		interval = max(interval, desired.StoreHeartbeatInterval(p))
 	}
-	return maxMissedHeartbeats*cmp.Or(interval, c.Object.Spec.Store.Config.StoreHeartbeatInterval.Duration) + heartbeatSlack
+	return maxMissedHeartbeats*cmp.Or(interval, c.Object.Spec.Store.Config.StoreHeartbeatInterval.Duration) +
+		heartbeatSlack
 }
 
 // CheckPD returns why PD's answers cannot be used, or nil if PD answers and has a leader. That is enough
@@ -70,7 +71,8 @@ func (c *Cluster) explainPDError(err error) string {
 		}
 		return text
 	case errors.Is(err, pdapi.ErrLeaderUnreachable):
-		return "PD has a leader, but it does not answer the operator; check that the operator can reach port 2379 of that PD"
+		return "PD has a leader, but it does not answer the operator; " +
+			"check that the operator can reach port 2379 of that PD"
 	case errors.Is(err, pdapi.ErrUnreachable):
 		return "no PD answers; check the PD pods"
 	case errors.Is(err, pdapi.ErrForeign):
@@ -99,7 +101,8 @@ func (c *Cluster) CheckStoresKnown() error {
 		return nil
 	}
 	if !c.PDState.IsTooOld(c.Now) {
-		return fmt.Errorf("PD %s has just become the leader, and not all stores have reported to it yet", cmp.Or(c.PDLeaderPod(), c.PDState.LeaderEndpoint))
+		return fmt.Errorf("PD %s has just become the leader, and not all stores have reported to it yet",
+			cmp.Or(c.PDLeaderPod(), c.PDState.LeaderEndpoint))
 	}
 	return errors.New("PD's last answer is too old")
 }
@@ -122,7 +125,8 @@ func (c *Cluster) UpStores() []*Member {
 // between the stores and PD, and the stores may still serve. The result is meaningless while CheckStoresKnown
 // returns a reason.
 func (c *Cluster) NoStoreReports() bool {
-	return len(c.stores) > 1 && !slices.ContainsFunc(c.stores, func(m *Member) bool { return c.PDState.Freshness(m.Store) == pdstate.Fresh })
+	return len(c.stores) > 1 &&
+		!slices.ContainsFunc(c.stores, func(m *Member) bool { return c.PDState.Freshness(m.Store) == pdstate.Fresh })
 }
 
 // PodOfStore returns the name of a store's pod, or "" if the store's address does not belong to one.
@@ -179,7 +183,9 @@ func PDEndpoint(p *corev1.Pod) string {
 // is a port that needs no password and no TLS.
 func ProxyProbeAddress(p *corev1.Pod) string {
 	port := naming.ProxyRedisPort
-	if slices.ContainsFunc(p.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool { return s.Name == naming.GatewayContainer }) {
+	if slices.ContainsFunc(p.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool {
+		return s.Name == naming.GatewayContainer
+	}) {
 		port = naming.GatewayProbePort
 	}
 	return net.JoinHostPort(p.Status.PodIP, strconv.Itoa(port))
@@ -205,7 +211,8 @@ func (c *Cluster) CheckClusterID() error {
 	if was == "" || is == "" || was == is {
 		return nil
 	}
-	return fmt.Errorf("PD's cluster ID is %s, but was %s: PD has lost its data and formed a new cluster; the operator stops all work until PD's volumes are restored", is, was)
+	return fmt.Errorf("PD's cluster ID is %s, but was %s: PD has lost its data and formed a new cluster; "+
+		"the operator stops all work until PD's volumes are restored", is, was)
 }
 
 // PodOfPDMember returns the name of a PD member's pod, or "" if the member is not one of this cluster. It

@@ -66,7 +66,8 @@ func IsPodBroken(p *corev1.Pod, now time.Time) bool {
 // ready right away, and then only reports changes.
 func HasLostReadiness(p *corev1.Pod) bool {
 	c := podCondition(p, corev1.PodReady)
-	return c != nil && c.Status != corev1.ConditionTrue && p.Status.StartTime != nil && c.LastTransitionTime.Sub(p.Status.StartTime.Time) > firstStatusDelay
+	return c != nil && c.Status != corev1.ConditionTrue && p.Status.StartTime != nil &&
+		c.LastTransitionTime.Sub(p.Status.StartTime.Time) > firstStatusDelay
 }
 
 // RestartCount returns how often the kubelet has restarted the component's program in a pod.
@@ -87,9 +88,10 @@ func HasEvictableLabel(p *corev1.Pod) bool { return p.Labels[naming.LabelEvictab
 // IsLauncherFailing reports whether a pod cannot install its launcher, for example because the image does not
 // exist.
 func IsLauncherFailing(p *corev1.Pod) bool {
-	return p.DeletionTimestamp == nil && slices.ContainsFunc(p.Status.InitContainerStatuses, func(s corev1.ContainerStatus) bool {
-		return s.Name == naming.InitContainerName && containerProblem(p, s) != ""
-	})
+	return p.DeletionTimestamp == nil &&
+		slices.ContainsFunc(p.Status.InitContainerStatuses, func(s corev1.ContainerStatus) bool {
+			return s.Name == naming.InitContainerName && containerProblem(p, s) != ""
+		})
 }
 
 // transientWaitingReasons are the reasons for waiting that resolve themselves.
@@ -100,16 +102,23 @@ func DiagnosePod(p *corev1.Pod) PodProblem {
 	if p.DeletionTimestamp != nil {
 		return PodProblem{}
 	}
-	if c := podCondition(p, corev1.PodScheduled); c != nil && c.Status == corev1.ConditionFalse && c.Reason == corev1.PodReasonUnschedulable && !isWaitingForClaim(c.Message) {
-		return PodProblem{Unschedulable, fmt.Sprintf("pod %s cannot be scheduled: %s%s", p.Name, oneLine(c.Message), unboundClaimRemedy(c.Message))}
+	if c := podCondition(p, corev1.PodScheduled); c != nil && c.Status == corev1.ConditionFalse &&
+		c.Reason == corev1.PodReasonUnschedulable && !isWaitingForClaim(c.Message) {
+		return PodProblem{
+			Unschedulable,
+			fmt.Sprintf("pod %s cannot be scheduled: %s%s", p.Name, oneLine(c.Message), unboundClaimRemedy(c.Message)),
+		}
 	}
-	for _, s := range append(p.Status.InitContainerStatuses[:len(p.Status.InitContainerStatuses):len(p.Status.InitContainerStatuses)], p.Status.ContainerStatuses...) {
+	for _, s := range append(p.Status.InitContainerStatuses[:len(
+		p.Status.InitContainerStatuses):len(p.Status.InitContainerStatuses)], p.Status.ContainerStatuses...) {
 		if message := containerProblem(p, s); message != "" {
 			return PodProblem{Failing, fmt.Sprintf("pod %s, container %s: %s", p.Name, s.Name, message)}
 		}
 	}
 	if p.Status.Phase == corev1.PodFailed {
-		return PodProblem{Failing, fmt.Sprintf("pod %s has failed: %s", p.Name, oneLine(p.Status.Reason+" "+p.Status.Message))}
+		return PodProblem{
+			Failing, fmt.Sprintf("pod %s has failed: %s", p.Name, oneLine(p.Status.Reason+" "+p.Status.Message)),
+		}
 	}
 	return PodProblem{}
 }
@@ -127,14 +136,15 @@ func unboundClaimRemedy(message string) string {
 	return " See kubectl describe pvc; without a storageClassName, one StorageClass must be the default"
 }
 
-// containerProblem returns why a container does not run or serve, or "" if it is running or starting. After a failure, it has a
-// problem until its pod is ready again: a program that keeps crashing runs in between, too.
+// containerProblem returns why a container does not run or serve, or "" if it is running or starting. After a failure,
+// it has a problem until its pod is ready again: a program that keeps crashing runs in between, too.
 func containerProblem(p *corev1.Pod, s corev1.ContainerStatus) string {
 	w, last := s.State.Waiting, s.LastTerminationState.Terminated
 	if w != nil && !transientWaitingReasons[w.Reason] {
 		message := w.Reason
 		if last != nil {
-			return fmt.Sprintf("%s, exited with code %d%s", message, last.ExitCode, reasonSuffix(lastErrorLine(last.Message)))
+			return fmt.Sprintf("%s, exited with code %d%s", message, last.ExitCode,
+				reasonSuffix(lastErrorLine(last.Message)))
 		}
 		return message + reasonSuffix(w.Message)
 	}

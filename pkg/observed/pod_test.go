@@ -56,9 +56,11 @@ func TestIsPodReady(t *testing.T) {
 
 func TestDiagnosePod(t *testing.T) {
 	initFails := func(p *corev1.Pod) {
-		p.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: "install-launcher", State: corev1.ContainerState{
-			Waiting: &corev1.ContainerStateWaiting{Reason: "ErrImagePull", Message: "no such\n\timage"},
-		}}}
+		p.Status.InitContainerStatuses = []corev1.ContainerStatus{
+			{Name: "install-launcher", State: corev1.ContainerState{
+				Waiting: &corev1.ContainerStateWaiting{Reason: "ErrImagePull", Message: "no such\n\timage"},
+			}},
+		}
 		Waiting("PodInitializing", "")(p)
 	}
 	tests := map[string]struct {
@@ -66,24 +68,71 @@ func TestDiagnosePod(t *testing.T) {
 		kind    observed.ProblemKind
 		message string
 	}{
-		"just made":                 {newStorePod(), observed.NoProblem, ""},
-		"starting":                  {newStorePod(Waiting("ContainerCreating", "")), observed.NoProblem, ""},
-		"waiting without a reason":  {newStorePod(Waiting("", "")), observed.NoProblem, ""},
-		"running":                   {newStorePod(Running), observed.NoProblem, ""},
-		"ready":                     {newStorePod(Ready), observed.NoProblem, ""},
-		"no volume":                 {newStorePod(Unschedulable("0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims.")), observed.Unschedulable, "pod demo-store-0 cannot be scheduled: 0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims. See kubectl describe pvc; without a storageClassName, one StorageClass must be the default"},
-		"no node":                   {newStorePod(Unschedulable("0/3 nodes are available: 3 Insufficient memory.")), observed.Unschedulable, "pod demo-store-0 cannot be scheduled: 0/3 nodes are available: 3 Insufficient memory."},
-		"no image":                  {newStorePod(Waiting("ImagePullBackOff", `Back-off pulling image "x"`)), observed.Failing, `pod demo-store-0, container store: ImagePullBackOff: Back-off pulling image "x"`},
-		"no image for the launcher": {newStorePod(initFails), observed.Failing, "pod demo-store-0, container install-launcher: ErrImagePull: no such image"},
-		"crashing":                  {newStorePod(Crashing(255, "expected IP in URL")), observed.Failing, "pod demo-store-0, container store: CrashLoopBackOff, exited with code 255: expected IP in URL"},
-		"crashing, silently":        {newStorePod(Crashing(137, "")), observed.Failing, "pod demo-store-0, container store: CrashLoopBackOff, exited with code 137"},
-		"crashed":                   {newStorePod(withContainerStatus(func(s *corev1.ContainerStatus) { s.State = terminatedState(2, "no such flag") })), observed.Failing, "pod demo-store-0, container store: exited with code 2: no such flag"},
-		"ended well":                {newStorePod(withContainerStatus(func(s *corev1.ContainerStatus) { s.State = terminatedState(0, "") })), observed.NoProblem, ""},
-		"crashed, and runs again":   {newStorePod(withContainerStatus(runAgain)), observed.Failing, "pod demo-store-0, container store: exited with code 1: x"},
-		"crashed, and ready since":  {newStorePod(withContainerStatus(func(s *corev1.ContainerStatus) { s.LastTerminationState = terminatedState(1, "x") })), observed.NoProblem, ""},
-		"gateway without a Secret":  {newStorePod(withContainerStatus(waitingGateway)), observed.Failing, "pod demo-store-0, container gateway: exited with code 1: there is no Secret users"},
-		"evicted":                   {newStorePod(Failed("Evicted", "the node was low on memory")), observed.Failing, "pod demo-store-0 has failed: Evicted the node was low on memory"},
-		"on the way out":            {newStorePod(Crashing(1, "x"), Terminating), observed.NoProblem, ""},
+		"just made":                {pod: newStorePod(), kind: observed.NoProblem},
+		"starting":                 {pod: newStorePod(Waiting("ContainerCreating", "")), kind: observed.NoProblem},
+		"waiting without a reason": {pod: newStorePod(Waiting("", "")), kind: observed.NoProblem},
+		"running":                  {pod: newStorePod(Running), kind: observed.NoProblem},
+		"ready":                    {pod: newStorePod(Ready), kind: observed.NoProblem},
+		"no volume": {
+			pod: newStorePod(Unschedulable("0/3 nodes are available: " +
+				"pod has unbound immediate PersistentVolumeClaims.")),
+			kind: observed.Unschedulable,
+			message: "pod demo-store-0 cannot be scheduled: 0/3 nodes are available: " +
+				"pod has unbound immediate PersistentVolumeClaims. See kubectl describe pvc; " +
+				"without a storageClassName, one StorageClass must be the default",
+		},
+		"no node": {
+			pod:     newStorePod(Unschedulable("0/3 nodes are available: 3 Insufficient memory.")),
+			kind:    observed.Unschedulable,
+			message: "pod demo-store-0 cannot be scheduled: 0/3 nodes are available: 3 Insufficient memory.",
+		},
+		"no image": {
+			pod: newStorePod(Waiting("ImagePullBackOff", `Back-off pulling image "x"`)), kind: observed.Failing,
+			message: `pod demo-store-0, container store: ImagePullBackOff: Back-off pulling image "x"`,
+		},
+		"no image for the launcher": {
+			pod: newStorePod(initFails), kind: observed.Failing,
+			message: "pod demo-store-0, container install-launcher: ErrImagePull: no such image",
+		},
+		"crashing": {
+			pod: newStorePod(Crashing(255, "expected IP in URL")), kind: observed.Failing,
+			message: "pod demo-store-0, container store: CrashLoopBackOff, exited with code 255: expected IP in URL",
+		},
+		"crashing, silently": {
+			pod: newStorePod(Crashing(137, "")), kind: observed.Failing,
+			message: "pod demo-store-0, container store: CrashLoopBackOff, exited with code 137",
+		},
+		"crashed": {
+			pod: newStorePod(withContainerStatus(func(s *corev1.ContainerStatus) {
+				s.State = terminatedState(2, "no such flag")
+			})),
+			kind: observed.Failing, message: "pod demo-store-0, container store: exited with code 2: no such flag",
+		},
+		"ended well": {
+			pod: newStorePod(withContainerStatus(func(s *corev1.ContainerStatus) {
+				s.State = terminatedState(0, "")
+			})),
+			kind: observed.NoProblem,
+		},
+		"crashed, and runs again": {
+			pod: newStorePod(withContainerStatus(runAgain)), kind: observed.Failing,
+			message: "pod demo-store-0, container store: exited with code 1: x",
+		},
+		"crashed, and ready since": {
+			pod: newStorePod(withContainerStatus(func(s *corev1.ContainerStatus) {
+				s.LastTerminationState = terminatedState(1, "x")
+			})),
+			kind: observed.NoProblem,
+		},
+		"gateway without a Secret": {
+			pod: newStorePod(withContainerStatus(waitingGateway)), kind: observed.Failing,
+			message: "pod demo-store-0, container gateway: exited with code 1: there is no Secret users",
+		},
+		"evicted": {
+			pod: newStorePod(Failed("Evicted", "the node was low on memory")), kind: observed.Failing,
+			message: "pod demo-store-0 has failed: Evicted the node was low on memory",
+		},
+		"on the way out": {pod: newStorePod(Crashing(1, "x"), Terminating), kind: observed.NoProblem},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -43,7 +43,8 @@ func (c *Cluster) SpreadCondition() (status metav1.ConditionStatus, reason, mess
 	}
 	message = "the nodes have none of the topology keys, so nothing keeps members apart"
 	if len(toleratedKeys) > 0 {
-		message = fmt.Sprintf("PD's quorum and every cell's majority survive the loss of one %s", strings.Join(toleratedKeys, " or "))
+		message = fmt.Sprintf("PD's quorum and every cell's majority survive the loss of one %s",
+			strings.Join(toleratedKeys, " or "))
 	}
 	return metav1.ConditionTrue, v1alpha1.ReasonSpread, strings.Join(append([]string{message}, notes...), "; ")
 }
@@ -81,9 +82,11 @@ func (c *Cluster) evaluateSpread(set *MemberSet) componentSpread {
 		case loss.Apart <= rule.TolerableLosses():
 			s.toleratedKeys = append(s.toleratedKeys, loss.Key)
 		case !enough && i < len(t.Keys())-1:
-			s.notes = append(s.notes, fmt.Sprintf("%s, which cannot be avoided with %d such domains", describeLoss(loss, set.Component, rule), domains))
+			s.notes = append(s.notes, fmt.Sprintf("%s, which cannot be avoided with %d such domains",
+				describeLoss(loss, set.Component, rule), domains))
 		default:
-			s.reason, s.problem = v1alpha1.ReasonCrowded, describeLoss(loss, set.Component, rule)+"; "+suggestRemedy(set.Component, rule, domains)
+			s.reason, s.problem = v1alpha1.ReasonCrowded,
+				describeLoss(loss, set.Component, rule)+"; "+suggestRemedy(set.Component, rule, domains)
 			if !enough && rule.TolerableLosses() > 0 {
 				s.reason = v1alpha1.ReasonTooFewDomains
 			}
@@ -118,9 +121,11 @@ func describeLoss(l topology.Loss, component naming.Component, rule topology.Rul
 		where = "the domain of nodes without " + l.Key
 	}
 	if component == naming.PD {
-		return fmt.Sprintf("%s holds %d of %d PDs: its loss would cost the quorum of %d", where, l.Members, rule.Members, rule.Members/2+1)
+		return fmt.Sprintf("%s holds %d of %d PDs: its loss would cost the quorum of %d", where,
+			l.Members, rule.Members, rule.Members/2+1)
 	}
-	return fmt.Sprintf("%s holds %d of %d stores: its loss could cost a cell %d of its %d replicas", where, l.Members, rule.Members, l.Apart, rule.Apart)
+	return fmt.Sprintf("%s holds %d of %d stores: its loss could cost a cell %d of its %d replicas", where,
+		l.Members, rule.Members, l.Apart, rule.Apart)
 }
 
 func suggestRemedy(component naming.Component, rule topology.Rule, domains int) string {
@@ -130,7 +135,9 @@ func suggestRemedy(component naming.Component, rule topology.Rule, domains int) 
 	case rule.TolerableLosses() == 0:
 		return "set spec.pd.config.maxReplicas to 3 or more to survive that"
 	case domains*rule.TolerableLosses() < rule.Apart:
-		return fmt.Sprintf("there are %d such domains, but %d are needed to survive that", domains, (rule.Apart+rule.TolerableLosses()-1)/rule.TolerableLosses())
+		return fmt.Sprintf("there are %d such domains, but %d are needed to survive that", domains,
+			(rule.Apart+rule.TolerableLosses()-1)/rule.TolerableLosses())
 	}
-	return fmt.Sprintf("make room elsewhere, then move a member by annotating its volume claim with %s=true", naming.AnnotationReplace)
+	return fmt.Sprintf("make room elsewhere, then move a member by annotating its volume claim with %s=true",
+		naming.AnnotationReplace)
 }

@@ -26,15 +26,21 @@ func TestObjectWithStaleOwner(t *testing.T) {
 		}
 	}
 	orphan := func(p *corev1.Pod) {
-		p.OwnerReferences = []metav1.OwnerReference{{Kind: "StatefulSet", Name: "demo-pd", UID: "gone", Controller: new(true)}}
+		p.OwnerReferences = []metav1.OwnerReference{{
+			Kind: "StatefulSet", Name: "demo-pd", UID: "gone", Controller: new(true),
+		}}
 	}
 	assert.Equal(t, "StatefulSet demo-pd", Settled(earlier).Observe(c, nil).ObjectWithStaleOwner())
 	assert.Empty(t, Settled(c).Observe(c, nil).ObjectWithStaleOwner())
 	assert.Empty(t, NewFakeDependencies().Observe(c, nil).ObjectWithStaleOwner())
-	assert.Equal(t, "volume claim data-demo-store-1", NewFakeDependencies(Claim(c, naming.Store, 1, owned("the-first"))).Observe(c, nil).ObjectWithStaleOwner())
+	assert.Equal(t, "volume claim data-demo-store-1",
+		NewFakeDependencies(Claim(c, naming.Store, 1, owned("the-first"))).Observe(c, nil).ObjectWithStaleOwner())
 	assert.Empty(t, NewFakeDependencies(Claim(c, naming.Store, 1, owned(c.UID))).Observe(c, nil).ObjectWithStaleOwner())
-	assert.Empty(t, NewFakeDependencies(Claim(c, naming.Store, 1)).Observe(c, nil).ObjectWithStaleOwner(), "kept claims")
-	assert.Equal(t, "pod demo-pd-1", NewFakeDependencies(Pod(c, naming.PD, 1, orphan)).Observe(c, nil).ObjectWithStaleOwner())
+	assert.Empty(t, NewFakeDependencies(Claim(c, naming.Store, 1)).Observe(c, nil).ObjectWithStaleOwner(),
+		"kept claims")
+	assert.Equal(t, "pod demo-pd-1",
+		NewFakeDependencies(Pod(c, naming.PD, 1, orphan)).Observe(c, nil).ObjectWithStaleOwner())
 	assert.Empty(t, NewFakeDependencies(Pod(c, naming.PD, 1)).Observe(c, nil).ObjectWithStaleOwner(), "kept pods")
-	assert.Empty(t, NewFakeDependencies(Pod(old, naming.PD, 1, orphan)).Observe(old, nil).ObjectWithStaleOwner(), "a StatefulSet that was deleted by hand")
+	assert.Empty(t, NewFakeDependencies(Pod(old, naming.PD, 1, orphan)).Observe(old, nil).ObjectWithStaleOwner(),
+		"a StatefulSet that was deleted by hand")
 }

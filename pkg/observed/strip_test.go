@@ -45,11 +45,16 @@ func TestStripUnusedFields(t *testing.T) {
 	v, err := observed.StripUnusedFields(&corev1.PersistentVolume{Spec: corev1.PersistentVolumeSpec{
 		ClaimRef:                      &corev1.ObjectReference{Name: "c"},
 		PersistentVolumeReclaimPolicy: corev1.PersistentVolumeReclaimRetain,
-		PersistentVolumeSource:        corev1.PersistentVolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: "/x"}},
-		NodeAffinity:                  &corev1.VolumeNodeAffinity{},
+		PersistentVolumeSource: corev1.PersistentVolumeSource{
+			HostPath: &corev1.HostPathVolumeSource{Path: "/x"},
+		},
+		NodeAffinity: &corev1.VolumeNodeAffinity{},
 	}})
 	require.NoError(t, err)
-	assert.Equal(t, corev1.PersistentVolumeSpec{ClaimRef: &corev1.ObjectReference{Name: "c"}, PersistentVolumeReclaimPolicy: corev1.PersistentVolumeReclaimRetain, NodeAffinity: &corev1.VolumeNodeAffinity{}}, v.(*corev1.PersistentVolume).Spec)
+	assert.Equal(t, corev1.PersistentVolumeSpec{
+		ClaimRef:                      &corev1.ObjectReference{Name: "c"},
+		PersistentVolumeReclaimPolicy: corev1.PersistentVolumeReclaimRetain, NodeAffinity: &corev1.VolumeNodeAffinity{},
+	}, v.(*corev1.PersistentVolume).Spec)
 
 	same, err := observed.StripUnusedFields(cache.DeletedFinalStateUnknown{Key: "x"})
 	require.NoError(t, err)

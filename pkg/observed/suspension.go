@@ -11,8 +11,8 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
-// To suspend a cluster, its StatefulSets and its Deployment are scaled to zero. An annotation of each remembers how many
-// pods it had. Everybody else goes by that number, so a cluster that wakes up continues whatever was under way.
+// To suspend a cluster, its StatefulSets and its Deployment are scaled to zero. An annotation of each remembers how
+// many pods it had. Everybody else goes by that number, so a cluster that wakes up continues whatever was under way.
 
 // replicasOf returns how many pods a StatefulSet or Deployment has, or had before it was suspended.
 func replicasOf(workload metav1.Object, now int32) int32 {

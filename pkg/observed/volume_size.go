@@ -62,7 +62,9 @@ func ResizeErrors(claim *corev1.PersistentVolumeClaim) (disk, fileSystem string)
 	return disk, fileSystem
 }
 
-func claimCondition(claim *corev1.PersistentVolumeClaim, t corev1.PersistentVolumeClaimConditionType) *corev1.PersistentVolumeClaimCondition {
+func claimCondition(
+	claim *corev1.PersistentVolumeClaim, t corev1.PersistentVolumeClaimConditionType,
+) *corev1.PersistentVolumeClaimCondition {
 	for i := range claim.Status.Conditions {
 		if c := &claim.Status.Conditions[i]; c.Type == t && c.Status == corev1.ConditionTrue {
 			return c

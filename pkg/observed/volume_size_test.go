@@ -20,8 +20,10 @@ import (
 func TestNeedsRemount(t *testing.T) {
 	grown := func(ago time.Duration) func(*corev1.PersistentVolumeClaim) {
 		return func(p *corev1.PersistentVolumeClaim) {
-			p.Status.Conditions = []corev1.PersistentVolumeClaimCondition{{Type: corev1.PersistentVolumeClaimFileSystemResizePending,
-				Status: corev1.ConditionTrue, LastTransitionTime: metav1.NewTime(Now().Add(-ago))}}
+			p.Status.Conditions = []corev1.PersistentVolumeClaimCondition{
+				{Type: corev1.PersistentVolumeClaimFileSystemResizePending,
+					Status: corev1.ConditionTrue, LastTransitionTime: metav1.NewTime(Now().Add(-ago))},
+			}
 		}
 	}
 	claimWith := func(p *corev1.PersistentVolumeClaim, has string) *corev1.PersistentVolumeClaim {
@@ -47,13 +49,15 @@ func TestNeedsRemount(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			cc := Cluster("demo", Bootstrapped)
 			f := Settled(cc)
-			f.Add(claimWith(Claim(cc, naming.Store, 1, grown(test.ago)), test.has), Pod(cc, naming.Store, 1, Ready, Age(test.pod)))
+			f.Add(claimWith(Claim(cc, naming.Store, 1, grown(test.ago)), test.has),
+				Pod(cc, naming.Store, 1, Ready, Age(test.pod)))
 			c := f.Observe(cc, nil)
 			assert.Equal(t, test.want, c.Store.Member(1).NeedsRemount)
 			assert.Equal(t, test.want, c.Store.Member(1).HasOldSpec)
 			assert.False(t, c.Store.Member(0).NeedsRemount)
 
-			f.Add(claimWith(Claim(cc, naming.Store, 2, grown(time.Hour)), "512Mi"), Pod(cc, naming.Store, 2, Ready, Age(time.Minute)))
+			f.Add(claimWith(Claim(cc, naming.Store, 2, grown(time.Hour)), "512Mi"),
+				Pod(cc, naming.Store, 2, Ready, Age(time.Minute)))
 			c = f.Observe(cc, nil)
 			assert.False(t, c.Store.Member(1).NeedsRemount, "a restart has not helped another one")
 		})

@@ -115,7 +115,10 @@ func TestBootstrap(t *testing.T) {
 
 	system, err = s.System(ctx)
 	require.NoError(t, err)
-	assert.Equal(t, []any{true, 3, 3, 8, 8}, []any{system.AlreadyBootstrapped, system.MaxReplicas, system.StoreCount, system.CellCount, system.ReplicasNotFullCellCount})
+	assert.Equal(t, []any{true, 3, 3, 8, 8}, []any{
+		system.AlreadyBootstrapped, system.MaxReplicas, system.StoreCount, system.CellCount,
+		system.ReplicasNotFullCellCount,
+	})
 
 	s.TickUntilStable()
 	system, err = s.System(ctx)
@@ -226,7 +229,8 @@ func TestTransferLeader(t *testing.T) {
 	assert.ErrorIs(t, s.TransferLeader(ctx, cells[0].ID, 99999), pdapi.ErrNotFound)
 	operators, err := s.Operators(ctx)
 	require.NoError(t, err)
-	assert.Equal(t, []pdapi.Operator{{CellID: cells[0].ID, StartAt: s.clock.Now(), Steps: []string{"transfer_leader"}}}, operators)
+	assert.Equal(t,
+		[]pdapi.Operator{{CellID: cells[0].ID, StartAt: s.clock.Now(), Steps: []string{"transfer_leader"}}}, operators)
 	s.Tick()
 	assert.True(t, s.cells(t)[0].IsLedBy(ids[1]))
 	assert.Equal(t, 1, s.store(t, ids[1]).LeaderCount)
@@ -297,7 +301,9 @@ func TestObserveRequests(t *testing.T) {
 	_, _ = c.Stores(ctx)
 	_ = c.DownStore(ctx, 5)
 	_, _ = c.AddMember(ctx, "http://pd-1:2380")
-	assert.Equal(t, []string{"find leader: ok", "list stores: not_bootstrapped", "down store: not_bootstrapped", "add member: ok"}, seen)
+	assert.Equal(t,
+		[]string{"find leader: ok", "list stores: not_bootstrapped", "down store: not_bootstrapped", "add member: ok"},
+		seen)
 }
 
 func TestCallHistoryIsBounded(t *testing.T) {
@@ -310,7 +316,8 @@ func TestCallHistoryIsBounded(t *testing.T) {
 	assert.Len(t, s.Calls(), 2)
 	assert.Equal(t, 7, s.CallCount())
 	assert.Equal(t, 7, hooked)
-	assert.Equal(t, pdsim.Call{At: s.clock.Now(), Member: "pd-0", Method: "GET", Path: "/pd/api/v1/system"}, s.Calls()[0])
+	assert.Equal(t, pdsim.Call{At: s.clock.Now(), Member: "pd-0", Method: "GET", Path: "/pd/api/v1/system"},
+		s.Calls()[0])
 	s.ResetCalls()
 	assert.Zero(t, s.CallCount())
 }

@@ -47,7 +47,9 @@ type boundedReader struct {
 }
 
 func newBoundedBody(from io.Reader, limit int64) *boundedBody {
-	source := &boundedReader{from: from, remaining: limit, limit: limit, partRemaining: maxNonListBytes, partLimit: maxNonListBytes}
+	source := &boundedReader{
+		from: from, remaining: limit, limit: limit, partRemaining: maxNonListBytes, partLimit: maxNonListBytes,
+	}
 	b := &boundedBody{Reader: bufio.NewReader(source), source: source}
 	start, _ := b.Peek(excerptBytes)
 	b.start = string(start)

@@ -24,11 +24,15 @@ func listAnswer(n int, part string) string {
 func TestAnswerSizeIsBounded(t *testing.T) {
 	peers := strings.TrimSuffix(strings.Repeat("{},", 200_000), ",")
 	tests := map[string]struct{ body, says string }{
-		"nothings":         {listAnswer(3_000_000, "{}"), "a cell has no id"},
-		"many cells":       {listAnswer(500_000, `{"meta":{"id":1}}`), "more than 50000 cells"},
-		"many peers":       {listAnswer(10, `{"meta":{"id":1,"peers":[`+peers+`]}}`), "cell 1 has more than 20 peers"},
-		"one endless cell": {listAnswer(1, `{"meta":{"id":1,"x":"`+strings.Repeat("x", 3<<20)+`"}}`), "longer than 1048576 bytes"},
-		"all too long":     {listAnswer(100, `{"meta":{"id":1,"x":"`+strings.Repeat("x", 1<<19)+`"}}`), "longer than 33554432 bytes"},
+		"nothings":   {listAnswer(3_000_000, "{}"), "a cell has no id"},
+		"many cells": {listAnswer(500_000, `{"meta":{"id":1}}`), "more than 50000 cells"},
+		"many peers": {listAnswer(10, `{"meta":{"id":1,"peers":[`+peers+`]}}`), "cell 1 has more than 20 peers"},
+		"one endless cell": {
+			listAnswer(1, `{"meta":{"id":1,"x":"`+strings.Repeat("x", 3<<20)+`"}}`), "longer than 1048576 bytes",
+		},
+		"all too long": {
+			listAnswer(100, `{"meta":{"id":1,"x":"`+strings.Repeat("x", 1<<19)+`"}}`), "longer than 33554432 bytes",
+		},
 		"an endless error": {`{"code":1,"error":"` + strings.Repeat("x", 1<<20) + `"}`, "longer than 65536 bytes"},
 	}
 	for name, test := range tests {
@@ -52,9 +56,11 @@ func TestLargeClusterFits(t *testing.T) {
 		fmt.Fprintf(&cells, `{
           "meta": {"id": %d, "start": %q, "end": %q, "epoch": {"confVer": 5, "cellVer": 2},
             "peers": [{"id": 22, "storeID": 1}, {"id": 23, "storeID": 18}, {"id": 24, "storeID": 19}]},
-          "leader": {"id": 22, "storeID": 1}, "downPeers": null, "pendingPeers": null},`, i+1, strings.Repeat("QUJD", 200), strings.Repeat("QUJE", 200))
+          "leader": {"id": 22, "storeID": 1}, "downPeers": null, "pendingPeers": null},`, i+1,
+			strings.Repeat("QUJD", 200), strings.Repeat("QUJE", 200))
 	}
-	got, err := newCannedClient(200, `{"code":0,"error":"","value":[`+strings.TrimSuffix(cells.String(), ",")+`]}`).Cells(context.Background())
+	got, err := newCannedClient(200,
+		`{"code":0,"error":"","value":[`+strings.TrimSuffix(cells.String(), ",")+`]}`).Cells(context.Background())
 	require.NoError(t, err)
 	assert.Len(t, got, 10_000)
 	assert.Len(t, got[0].Start, maxKeyBytes)

@@ -20,7 +20,8 @@ func (c *client) System(ctx context.Context) (System, error) {
 
 // Stores implements Client.
 func (c *client) Stores(ctx context.Context) ([]Store, error) {
-	list, err := askAnyEndpoint(ctx, c, getRequest("list stores", apiPath+"/stores"), decodeList(stores, maxStores, toStore))
+	list, err := askAnyEndpoint(ctx, c, getRequest("list stores", apiPath+"/stores"),
+		decodeList(stores, maxStores, toStore))
 	slices.SortFunc(list, func(a, b Store) int { return cmp.Compare(a.ID, b.ID) })
 	return list, err
 }
@@ -59,7 +60,8 @@ func (c *client) listCells(ctx context.Context, r request) ([]Cell, error) {
 
 // Operators implements Client.
 func (c *client) Operators(ctx context.Context) ([]Operator, error) {
-	return askAnyEndpoint(ctx, c, getRequest("list operators", apiPath+"/operators"), decodeList(operators, maxCells, toOperator))
+	return askAnyEndpoint(ctx, c, getRequest("list operators", apiPath+"/operators"),
+		decodeList(operators, maxCells, toOperator))
 }
 
 // Health implements Client.
@@ -96,14 +98,19 @@ func decodeHealth(r request, endpoint string, a answer) (bool, error) {
 // DownStore implements Client.
 func (c *client) DownStore(ctx context.Context, id uint64) error {
 	target := strconv.FormatUint(id, 10)
-	_, err := sendWrite(ctx, c, request{op: "down store", target: target, method: http.MethodDelete, path: apiPath + "/stores/" + target}, nil, decodeEmpty)
+	_, err := sendWrite(ctx, c,
+		request{op: "down store", target: target, method: http.MethodDelete, path: apiPath + "/stores/" + target},
+		nil, decodeEmpty)
 	return err
 }
 
 // TombstoneStore implements Client.
 func (c *client) TombstoneStore(ctx context.Context, id uint64) error {
 	target := strconv.FormatUint(id, 10)
-	_, err := sendWrite(ctx, c, request{op: "tombstone store", target: target, method: http.MethodDelete, path: apiPath + "/stores/" + target + "?force=true"}, nil, decodeEmpty)
+	_, err := sendWrite(ctx, c, request{
+		op: "tombstone store", target: target, method: http.MethodDelete,
+		path: apiPath + "/stores/" + target + "?force=true",
+	}, nil, decodeEmpty)
 	return err
 }
 

@@ -174,7 +174,8 @@ func garbageError(r request, endpoint string, a answer, err error) error {
 
 // decodeEmpty decodes the answer to a write, whose value is null.
 func decodeEmpty(r request, endpoint string, a answer) (struct{}, error) {
-	return struct{}{}, decodeEnvelope(r, endpoint, a, func(in *json.Decoder) error { return in.Decode(new(json.RawMessage)) })
+	return struct{}{},
+		decodeEnvelope(r, endpoint, a, func(in *json.Decoder) error { return in.Decode(new(json.RawMessage)) })
 }
 
 func decodeSystem(r request, endpoint string, a answer) (System, error) {
@@ -283,7 +284,8 @@ func toStore(w *wireStore, a answer) (Store, error) {
 	stats := &w.Status.Stats
 	s.Capacity, s.Available, s.UsedSize = stats.Capacity, stats.Available, stats.UsedSize
 	s.CellCount, s.LeaderCount = stats.CellCount, w.Status.LeaderCount
-	s.SendingSnapCount, s.ReceivingSnapCount, s.ApplyingSnapCount = stats.SendingSnapCount, stats.ReceivingSnapCount, stats.ApplyingSnapCount
+	s.SendingSnapCount, s.ReceivingSnapCount, s.ApplyingSnapCount = stats.SendingSnapCount, stats.ReceivingSnapCount,
+		stats.ApplyingSnapCount
 	s.StartTime, s.Busy = unixTime(stats.StartTime), stats.Busy
 	return s, nil
 }
@@ -305,13 +307,17 @@ func toCell(w *wireCell, _ answer) (Cell, error) {
 	case max(len(m.Peers), len(w.PendingPeers), len(w.DownPeers)) > maxPeers:
 		return Cell{}, fmt.Errorf("cell %d has more than %d peers", m.ID, maxPeers)
 	}
-	c := Cell{ID: m.ID, Start: shortKey(m.Start), End: shortKey(m.End), ConfVer: m.Epoch.ConfVer, CellVer: m.Epoch.CellVer,
-		Peers: toPeers(m.Peers), PendingPeers: toPeers(w.PendingPeers)}
+	c := Cell{
+		ID: m.ID, Start: shortKey(m.Start), End: shortKey(m.End), ConfVer: m.Epoch.ConfVer, CellVer: m.Epoch.CellVer,
+		Peers: toPeers(m.Peers), PendingPeers: toPeers(w.PendingPeers),
+	}
 	if l := w.Leader; l != nil && l.ID != 0 {
 		c.Leader = &Peer{ID: l.ID, StoreID: l.StoreID}
 	}
 	for _, d := range w.DownPeers {
-		c.DownPeers = append(c.DownPeers, DownPeer{Peer: Peer(d.Peer), DownFor: time.Duration(d.DownSeconds) * time.Second})
+		c.DownPeers = append(c.DownPeers, DownPeer{
+			Peer: Peer(d.Peer), DownFor: time.Duration(d.DownSeconds) * time.Second,
+		})
 	}
 	return c, nil
 }

@@ -60,10 +60,19 @@ func TestDecodeSystem(t *testing.T) {
 		name, body string
 		want       System
 	}{
-		{"before anything", newSystem, System{}},
-		{"bootstrapped", oldSystem, System{AlreadyBootstrapped: true, MaxReplicas: 3, StoreCount: 4,
-			OfflineStoreCount: 1, TombstoneStoreCount: 1, CellCount: 8, ReplicasNotFullCellCount: 2, OperatorCount: 1, StorageCapacity: 1000, StorageAvailable: 900}},
-		{"a later PD says more", `{"code":0,"error":"","value":{"alreadyBootstrapped":true,"newField":[1]},"other":1}`, System{AlreadyBootstrapped: true}},
+		{name: "before anything", body: newSystem, want: System{}},
+		{
+			name: "bootstrapped",
+			body: oldSystem,
+			want: System{AlreadyBootstrapped: true, MaxReplicas: 3, StoreCount: 4,
+				OfflineStoreCount: 1, TombstoneStoreCount: 1, CellCount: 8, ReplicasNotFullCellCount: 2,
+				OperatorCount: 1, StorageCapacity: 1000, StorageAvailable: 900},
+		},
+		{
+			name: "a later PD says more",
+			body: `{"code":0,"error":"","value":{"alreadyBootstrapped":true,"newField":[1]},"other":1}`,
+			want: System{AlreadyBootstrapped: true},
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -75,7 +84,9 @@ func TestDecodeSystem(t *testing.T) {
 }
 
 func TestDecodeStores(t *testing.T) {
-	pd := New([]string{"http://pd-0:2379"}, Options{Transport: cannedAnswer{200, oneStore, "Sat, 21 Nov 2026 07:38:04 GMT"}})
+	pd := New([]string{"http://pd-0:2379"}, Options{
+		Transport: cannedAnswer{200, oneStore, "Sat, 21 Nov 2026 07:38:04 GMT"},
+	})
 	got, err := pd.Stores(context.Background())
 	require.NoError(t, err)
 	require.Equal(t, []Store{{
@@ -97,7 +108,8 @@ func TestDecodeStores(t *testing.T) {
 func TestDecodeUnknownStore(t *testing.T) {
 	got, err := newCannedClient(200, unknownStore).Stores(context.Background())
 	require.NoError(t, err)
-	require.Equal(t, []Store{{ID: 1, Address: "a:1", ClientAddress: "a:2"}}, got, "a fresh leader's figures are unknown, all of them")
+	require.Equal(t, []Store{{ID: 1, Address: "a:1", ClientAddress: "a:2"}}, got,
+		"a fresh leader's figures are unknown, all of them")
 	_, known := got[0].HeartbeatAge(time.Unix(1795246679, 0))
 	assert.False(t, known)
 	assert.False(t, got[0].HasFreshHeartbeat(time.Unix(0, 0), time.Hour))
@@ -123,8 +135,11 @@ func TestDecodeStore(t *testing.T) {
 func TestDecodeCells(t *testing.T) {
 	want := []Cell{
 		{ID: 3, End: []byte{0x20}, ConfVer: 1, CellVer: 1, Peers: []Peer{{9, 1}}},
-		{ID: 4, Start: []byte{0x20}, End: []byte{0x40}, ConfVer: 5, CellVer: 2, Peers: []Peer{{22, 1}, {23, 18}}, Leader: &Peer{22, 1},
-			DownPeers: []DownPeer{{Peer{23, 18}, 42 * time.Second}}, PendingPeers: []Peer{{23, 18}}},
+		{
+			ID: 4, Start: []byte{0x20}, End: []byte{0x40}, ConfVer: 5, CellVer: 2, Peers: []Peer{{22, 1}, {23, 18}},
+			Leader:    &Peer{22, 1},
+			DownPeers: []DownPeer{{Peer{23, 18}, 42 * time.Second}}, PendingPeers: []Peer{{23, 18}},
+		},
 	}
 	pd := newCannedClient(200, oneCell)
 	cells, err := pd.Cells(context.Background())
@@ -156,7 +171,10 @@ func TestDecodeOperators(t *testing.T) {
 	got, err := newCannedClient(200, oneOperator).Operators(context.Background())
 	require.NoError(t, err)
 	assert.Equal(t, []Operator{
-		{CellID: 4, StartAt: time.Date(2026, 11, 21, 8, 0, 0, 5e8, time.UTC), Steps: []string{"add_peer", "remove_peer"}},
+		{
+			CellID: 4, StartAt: time.Date(2026, 11, 21, 8, 0, 0, 5e8, time.UTC),
+			Steps: []string{"add_peer", "remove_peer"},
+		},
 		{CellID: 5},
 	}, got)
 	got, err = newCannedClient(200, `{"code":0,"error":"","value":null}`).Operators(context.Background())
@@ -239,7 +257,10 @@ func TestDecodeWrongValues(t *testing.T) {
 			assert.ErrorIs(t, err, ErrGarbage)
 		})
 	}
-	for name, value := range map[string]string{"no state": `[{"meta":{"id":1}}]`, "unknown state": `[{"meta":{"id":1,"state":3}}]`, "negative count": `[{"meta":{"id":-1,"state":0}}]`} {
+	for name, value := range map[string]string{
+		"no state": `[{"meta":{"id":1}}]`, "unknown state": `[{"meta":{"id":1,"state":3}}]`,
+		"negative count": `[{"meta":{"id":-1,"state":0}}]`,
+	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := envelope(value).Stores(ctx)
 			assert.ErrorIs(t, err, ErrGarbage)
@@ -254,14 +275,17 @@ func TestDecodeWrongValues(t *testing.T) {
 }
 
 func TestDecodeLimit(t *testing.T) {
-	long := New([]string{"http://pd-0:2379"}, Options{Transport: cannedAnswer{200, strings.Repeat(" ", 100) + newSystem, ""}, MaxBody: 50})
+	long := New([]string{"http://pd-0:2379"}, Options{
+		Transport: cannedAnswer{200, strings.Repeat(" ", 100) + newSystem, ""}, MaxBody: 50,
+	})
 	_, err := long.System(context.Background())
 	require.ErrorIs(t, err, ErrGarbage)
 	assert.Contains(t, err.Error(), "longer than 50 bytes")
 }
 
 func TestStoreStateString(t *testing.T) {
-	assert.Equal(t, "Up Down Tombstone StoreState(7)", strings.Join([]string{Up.String(), Down.String(), Tombstone.String(), StoreState(7).String()}, " "))
+	assert.Equal(t, "Up Down Tombstone StoreState(7)",
+		strings.Join([]string{Up.String(), Down.String(), Tombstone.String(), StoreState(7).String()}, " "))
 }
 
 func FuzzDecode(f *testing.F) {
@@ -294,8 +318,10 @@ func FuzzDecode(f *testing.F) {
 
 // The list of cells is the largest answer that `kubectl cell status` reads.
 func BenchmarkTenThousandCells(b *testing.B) {
-	const cell = `{"meta":{"id":%d,"start":"AAAAAAAAAAA=","end":"QAAAAAAAAAA=","epoch":{"confVer":5,"cellVer":2},"peers":[{"id":100022,"storeID":1},` +
-		`{"id":100023,"storeID":18},{"id":100024,"storeID":19}]},"leader":{"id":100022,"storeID":1},"downPeers":null,"pendingPeers":null}`
+	const cell = `{"meta":{"id":%d,"start":"AAAAAAAAAAA=","end":"QAAAAAAAAAA=","epoch":{"confVer":5,"cellVer":2},` +
+		`"peers":[{"id":100022,"storeID":1},` +
+		`{"id":100023,"storeID":18},{"id":100024,"storeID":19}]},"leader":{"id":100022,"storeID":1},"downPeers":null,` +
+		`"pendingPeers":null}`
 	cells := make([]string, 10_000)
 	for i := range cells {
 		cells[i] = fmt.Sprintf(cell, i+1)

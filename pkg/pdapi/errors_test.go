@@ -38,10 +38,14 @@ func TestClassifyRefusals(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.message, func(t *testing.T) {
-			err := newCannedClient(200, `{"code":1,"error":"`+tt.message+`","value":null}`).TransferLeader(context.Background(), 4, 22)
+			err := newCannedClient(200,
+				`{"code":1,"error":"`+tt.message+`","value":null}`).TransferLeader(context.Background(), 4, 22)
 			var api *APIError
 			require.ErrorAs(t, err, &api)
-			assert.Equal(t, APIError{Op: "transfer leader of cell 4 to peer 22", Endpoint: "http://pd-0:2379", Code: 1, Message: tt.message, kind: tt.is}, *api)
+			assert.Equal(t, APIError{
+				Op: "transfer leader of cell 4 to peer 22", Endpoint: "http://pd-0:2379", Code: 1, Message: tt.message,
+				kind: tt.is,
+			}, *api)
 			assert.Equal(t, tt.class, ErrorClass(err))
 			if tt.is != nil {
 				assert.ErrorIs(t, err, tt.is)
@@ -79,12 +83,14 @@ func TestCombineAttemptErrors(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			c := New([]string{"a:1", "http://b:1/"}, Options{Transport: roundTripFunc(func(r *http.Request) (*http.Response, error) {
-				if r.URL.Host == "a:1" {
-					return tt.first(r)
-				}
-				return tt.other(r)
-			})})
+			c := New([]string{"a:1", "http://b:1/"}, Options{
+				Transport: roundTripFunc(func(r *http.Request) (*http.Response, error) {
+					if r.URL.Host == "a:1" {
+						return tt.first(r)
+					}
+					return tt.other(r)
+				}),
+			})
 			_, err := c.System(context.Background())
 			assert.Equal(t, tt.read, ErrorClass(err), "%v", err)
 			if err != nil {
@@ -99,15 +105,20 @@ func TestCombineAttemptErrors(t *testing.T) {
 
 func TestErrorMessages(t *testing.T) {
 	ctx := context.Background()
-	c := New([]string{"http://a:1", "http://b:1"}, Options{Transport: roundTripFunc(func(r *http.Request) (*http.Response, error) {
-		if r.URL.Host == "a:1" {
-			return nil, connectionRefused
-		}
-		return cannedAnswer{status: 500, body: "redirect to not leader\n"}.RoundTrip(r)
-	})})
+	c := New([]string{"http://a:1", "http://b:1"}, Options{
+		Transport: roundTripFunc(func(r *http.Request) (*http.Response, error) {
+			if r.URL.Host == "a:1" {
+				return nil, connectionRefused
+			}
+			return cannedAnswer{status: 500, body: "redirect to not leader\n"}.RoundTrip(r)
+		}),
+	})
 	_, _, err := c.Leader(ctx)
-	assert.EqualError(t, err, "find leader: PD has no leader: find leader at http://a:1: PD is unreachable: dial tcp: connection refused; "+
-		"find leader at http://b:1: PD cannot answer: HTTP 500: redirect to not leader; an election takes about 7 s; if it lasts longer, restart the PDs one by one")
+	assert.EqualError(t, err,
+		"find leader: PD has no leader: find leader at http://a:1: PD is unreachable: dial tcp: connection refused; "+
+			"find leader at http://b:1: PD cannot answer: HTTP 500: redirect to not leader; "+
+			"an election takes about 7 s; "+
+			"if it lasts longer, restart the PDs one by one")
 	assert.ErrorIs(t, err, ErrUnknown, "without a leader nothing is known")
 	assert.NotErrorIs(t, err, ErrUnreachable, "one unreachable member is not PD")
 
@@ -139,10 +150,12 @@ func TestWritesAreNotRepeated(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			asked := 0
-			c := New([]string{"a:1", "b:1"}, Options{Transport: roundTripFunc(func(*http.Request) (*http.Response, error) {
-				asked++
-				return first()
-			})})
+			c := New([]string{"a:1", "b:1"}, Options{
+				Transport: roundTripFunc(func(*http.Request) (*http.Response, error) {
+					asked++
+					return first()
+				}),
+			})
 			require.Error(t, c.DownStore(context.Background(), 18))
 			assert.Equal(t, 1, asked)
 		})
@@ -178,17 +191,48 @@ func TestMembershipErrors(t *testing.T) {
 		want   string
 		says   string
 	}{
-		{"unhealthy", 503, refusal(14, "etcdserver: unhealthy cluster"), "unhealthy_cluster", "all members must be up; retry in 5 s"},
-		{"not enough started", 400, refusal(9, "etcdserver: re-configuration failed due to not enough started members"), "unhealthy_cluster", "all members must be up"},
-		{"listed", 400, refusal(9, "etcdserver: Peer URLs already exists"), "member_exists", "already exists"},
-		{"not listed", 404, refusal(5, "etcdserver: member not found"), "not_found", "member not found"},
-		{"another refusal", 400, refusal(3, "etcdserver: given member URLs are invalid"), "refused", "URLs are invalid"},
-		{"no etcd leader", 503, refusal(14, "etcdserver: no leader"), "unknown", "etcdserver: no leader"},
-		{"removed member", 503, refusal(14, "etcdserver: server stopped"), "unknown", "server stopped"},
-		{"no quorum", 503, refusal(14, "etcdserver: request timed out"), "unknown", "request timed out"},
-		{"no gateway", 404, "404 page not found", "garbage", "HTTP 404: 404 page not found"},
-		{"not etcd", 200, "<html>", "garbage", "check that the address is a PD's client URL"},
-		{"another program's JSON", 200, "{}", "garbage", "it has no header"},
+		{
+			name: "unhealthy", status: 503, body: refusal(14, "etcdserver: unhealthy cluster"),
+			want: "unhealthy_cluster", says: "all members must be up; retry in 5 s",
+		},
+		{
+			name: "not enough started", status: 400,
+			body: refusal(9, "etcdserver: re-configuration failed due to not enough started members"),
+			want: "unhealthy_cluster", says: "all members must be up",
+		},
+		{
+			name: "listed", status: 400, body: refusal(9, "etcdserver: Peer URLs already exists"),
+			want: "member_exists", says: "already exists",
+		},
+		{
+			name: "not listed", status: 404, body: refusal(5, "etcdserver: member not found"), want: "not_found",
+			says: "member not found",
+		},
+		{
+			name: "another refusal", status: 400, body: refusal(3, "etcdserver: given member URLs are invalid"),
+			want: "refused", says: "URLs are invalid",
+		},
+		{
+			name: "no etcd leader", status: 503, body: refusal(14, "etcdserver: no leader"), want: "unknown",
+			says: "etcdserver: no leader",
+		},
+		{
+			name: "removed member", status: 503, body: refusal(14, "etcdserver: server stopped"), want: "unknown",
+			says: "server stopped",
+		},
+		{
+			name: "no quorum", status: 503, body: refusal(14, "etcdserver: request timed out"), want: "unknown",
+			says: "request timed out",
+		},
+		{
+			name: "no gateway", status: 404, body: "404 page not found", want: "garbage",
+			says: "HTTP 404: 404 page not found",
+		},
+		{
+			name: "not etcd", status: 200, body: "<html>", want: "garbage",
+			says: "check that the address is a PD's client URL",
+		},
+		{name: "another program's JSON", status: 200, body: "{}", want: "garbage", says: "it has no header"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

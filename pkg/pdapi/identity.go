@@ -141,7 +141,8 @@ func (c *client) listMembers(ctx context.Context, i int) ([]Member, error) {
 	}
 	for _, m := range members {
 		if m.Name != "" && !strings.HasPrefix(m.Name, c.identity.Name) {
-			return nil, r.callError(endpoint, ErrUnreachable, fmt.Errorf("the address now belongs to PD %s of another cluster", m.Name))
+			return nil, r.callError(endpoint, ErrUnreachable,
+				fmt.Errorf("the address now belongs to PD %s of another cluster", m.Name))
 		}
 	}
 	id, err := askEndpoint(ctx, c, clusterIDRequest, endpoint, decodeClusterID)
@@ -156,7 +157,8 @@ func (c *client) listMembers(ctx context.Context, i int) ([]Member, error) {
 // request needs no quorum.
 var clusterIDRequest = request{
 	op: "get cluster id", method: http.MethodPost, path: gatewayPath + "/kv/range",
-	body: []byte(`{"key":"` + base64.StdEncoding.EncodeToString([]byte("/pd/meta/cluster_id")) + `","serializable":true}`),
+	body: []byte(`{"key":"` + base64.StdEncoding.EncodeToString([]byte("/pd/meta/cluster_id")) +
+		`","serializable":true}`),
 }
 
 func decodeClusterID(r request, endpoint string, a answer) (uint64, error) {

@@ -46,7 +46,8 @@ func TestForeignPDIsIgnored(t *testing.T) {
 			s.StopMember("pd-0")
 			require.NoError(t, s.Elect("pd-1"))
 			s.clock.advance(time.Minute)
-			c = pdapi.New([]string{"http://pd-0:2379", "http://pd-1:2379", "http://pd-2:2379"}, optionsWithClock(s)).ForCluster(whose)
+			c = pdapi.New([]string{"http://pd-0:2379", "http://pd-1:2379", "http://pd-2:2379"},
+				optionsWithClock(s)).ForCluster(whose)
 			require.NoError(t, c.DownStore(ctx, id))
 			stores, err := c.Stores(ctx)
 			require.NoError(t, err)

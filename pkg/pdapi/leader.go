@@ -49,7 +49,9 @@ type leaderAnswer struct {
 
 // findLeaderAmong asks several members at once and returns the first one that leads. The channel has room for
 // all answers, so slow members block nothing.
-func (c *client) findLeaderAmong(ctx context.Context, r request, indexes []int, failed ...error) (string, System, error) {
+func (c *client) findLeaderAmong(
+	ctx context.Context, r request, indexes []int, failed ...error,
+) (string, System, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	findings := make(chan leaderAnswer, len(indexes))
@@ -77,7 +79,8 @@ func (c *client) noLeaderError(ctx context.Context, r request, failed []error) e
 	r.noForwarding = false
 	for _, err := range failed {
 		var follower *CallError
-		if !errors.As(err, &follower) || follower.Kind != ErrUnknown || c.verifyIdentity(ctx, slices.Index(c.endpoints, follower.Endpoint)) != nil {
+		if !errors.As(err, &follower) || follower.Kind != ErrUnknown ||
+			c.verifyIdentity(ctx, slices.Index(c.endpoints, follower.Endpoint)) != nil {
 			continue
 		}
 		kind = ErrNoLeader

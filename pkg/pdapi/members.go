@@ -27,7 +27,8 @@ func (c *client) RemoveMember(ctx context.Context, id uint64) error {
 	body := struct {
 		ID uint64 `json:"ID,string"`
 	}{id}
-	_, err := c.changeMembership(ctx, request{op: "remove member", target: strconv.FormatUint(id, 16), path: "/remove"}, body)
+	_, err := c.changeMembership(ctx,
+		request{op: "remove member", target: strconv.FormatUint(id, 16), path: "/remove"}, body)
 	return err
 }
 

@@ -9,10 +9,12 @@ import "slices"
 type Transfer struct{ Cell, ToPeer uint64 }
 
 // ChooseTransfers finds a new leader for each cell that a leaving store leads: a peer that is neither pending nor down,
-// on the store with the fewest leaders. canLead must accept only stores that are alive, since a transfer to a dead store
-// blocks all others for five minutes. If no other store can lead a cell, it goes to a leaving store that is later in
-// the list. stuck counts the cells without a possible new leader.
-func ChooseTransfers(cells []Cell, leaving []uint64, canLead func(store uint64) bool) (transfers []Transfer, stuck int) {
+// on the store with the fewest leaders. canLead must accept only stores that are alive, since a transfer to a dead
+// store blocks all others for five minutes. If no other store can lead a cell, it goes to a leaving store that is later
+// in the list. stuck counts the cells without a possible new leader.
+func ChooseTransfers(
+	cells []Cell, leaving []uint64, canLead func(store uint64) bool,
+) (transfers []Transfer, stuck int) {
 	rank := func(store uint64) int {
 		if i := slices.Index(leaving, store); i >= 0 {
 			return i

@@ -128,7 +128,10 @@ func serveRequests(client *testing.Fake, t *tracker, link Link) {
 }
 
 func requestOf(action testing.Action) Request {
-	r := Request{Verb: action.GetVerb(), Resource: action.GetResource().Resource, Namespace: action.GetNamespace(), Name: actionName(action)}
+	r := Request{
+		Verb: action.GetVerb(), Resource: action.GetResource().Resource, Namespace: action.GetNamespace(),
+		Name: actionName(action),
+	}
 	if s := action.GetSubresource(); s != "" {
 		r.Resource += "/" + s
 	}

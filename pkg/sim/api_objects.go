@@ -127,8 +127,8 @@ func (a *API) Create(o runtime.Object) {
 // SetClock sets the clock for the times of creations and deletions. The default is time.Now.
 func (a *API) SetClock(now func() time.Time) { a.kube.now, a.cells.now = now, now }
 
-// Load stores a copy of an object as it was found in another Kubernetes, with its UID, generation and times. An object without a
-// UID is new.
+// Load stores a copy of an object as it was found in another Kubernetes, with its UID, generation and times. An object
+// without a UID is new.
 func (a *API) Load(o runtime.Object) error {
 	t, gvr := a.trackerOf(o)
 	return t.load(gvr, o.DeepCopyObject())

@@ -19,7 +19,9 @@ import (
 )
 
 func configMap(data string) *corev1.ConfigMap {
-	return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "x"}, Data: map[string]string{"k": data}}
+	return &corev1.ConfigMap{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "x"}, Data: map[string]string{"k": data},
+	}
 }
 
 // The API must behave like a real API server in everything that tests rely on.
@@ -60,7 +62,9 @@ func TestAPIDeletion(t *testing.T) {
 		err := maps.Delete(ctx, "x", metav1.DeleteOptions{Preconditions: &p})
 		assert.True(t, apierrors.IsConflict(err), "%v", err)
 	}
-	require.NoError(t, maps.Delete(ctx, "x", metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &o.UID, ResourceVersion: &o.ResourceVersion}}))
+	require.NoError(t, maps.Delete(ctx, "x", metav1.DeleteOptions{
+		Preconditions: &metav1.Preconditions{UID: &o.UID, ResourceVersion: &o.ResourceVersion},
+	}))
 	o, err = maps.Get(ctx, "x", metav1.GetOptions{})
 	require.NoError(t, err)
 	assert.NotNil(t, o.DeletionTimestamp, "the object waits for its finalizer")
@@ -73,7 +77,8 @@ func TestAPIDeletion(t *testing.T) {
 func TestAPIGenerations(t *testing.T) {
 	ctx, api := t.Context(), NewAPI()
 	sets := api.Kube.AppsV1().StatefulSets("ns")
-	set, err := sets.Create(ctx, &appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "x"}}, metav1.CreateOptions{})
+	set, err := sets.Create(ctx, &appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "x"}},
+		metav1.CreateOptions{})
 	require.NoError(t, err)
 	set.Labels = map[string]string{"a": "b"}
 	set, err = sets.Update(ctx, set, metav1.UpdateOptions{})
@@ -91,15 +96,19 @@ func TestAPIGenerations(t *testing.T) {
 	assert.EqualValues(t, 2, set.Generation)
 
 	cells := api.Cells.DeepfabricV1alpha1().CellClusters(Namespace)
-	c, err := cells.Create(ctx, &v1alpha1.CellCluster{ObjectMeta: metav1.ObjectMeta{Namespace: Namespace, Name: "demo"}}, metav1.CreateOptions{})
+	c, err := cells.Create(ctx,
+		&v1alpha1.CellCluster{ObjectMeta: metav1.ObjectMeta{Namespace: Namespace, Name: "demo"}},
+		metav1.CreateOptions{})
 	require.NoError(t, err)
 	c.Status.Bootstrapped, c.Spec.Paused = true, true
 	c, err = cells.UpdateStatus(ctx, c, metav1.UpdateOptions{})
 	require.NoError(t, err)
 	assert.True(t, c.Status.Bootstrapped)
 	assert.False(t, c.Spec.Paused)
-	assert.Equal(t, []string{"create statefulsets x", "update statefulsets x", "update statefulsets/status x", "update statefulsets x",
-		"create cellclusters demo", "update cellclusters/status demo"}, api.Requests())
+	assert.Equal(t, []string{
+		"create statefulsets x", "update statefulsets x", "update statefulsets/status x", "update statefulsets x",
+		"create cellclusters demo", "update cellclusters/status demo",
+	}, api.Requests())
 }
 
 func TestAPIWatchBySelector(t *testing.T) {

@@ -109,8 +109,9 @@ func (w *World) createMember(s *appsv1.StatefulSet, name string, owner metav1.Ow
 		w.API.Create(p)
 	} else if Read[corev1.Event](w.API, w.namespace, name) == nil {
 		w.API.Create(&corev1.Event{
-			ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: name}, Reason: "FailedCreate", LastTimestamp: w.timestamp(),
-			Message: fmt.Sprintf("create Pod %s in StatefulSet %s failed error: %s", name, s.Name, quotaExceeded),
+			ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: name}, Reason: "FailedCreate",
+			LastTimestamp: w.timestamp(),
+			Message:       fmt.Sprintf("create Pod %s in StatefulSet %s failed error: %s", name, s.Name, quotaExceeded),
 		})
 	}
 }
@@ -125,8 +126,10 @@ const quotaExceeded = "exceeded quota: small, requested: pods=1, used: pods=8, l
 
 func (w *World) newPod(name string, t *corev1.PodTemplateSpec, owner metav1.OwnerReference) *corev1.Pod {
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: name, Labels: maps.Clone(t.Labels), Annotations: maps.Clone(t.Annotations),
-			OwnerReferences: []metav1.OwnerReference{owner}},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: w.namespace, Name: name, Labels: maps.Clone(t.Labels), Annotations: maps.Clone(t.Annotations),
+			OwnerReferences: []metav1.OwnerReference{owner},
+		},
 		Spec:   *t.Spec.DeepCopy(),
 		Status: corev1.PodStatus{Phase: corev1.PodPending},
 	}
@@ -162,7 +165,10 @@ func (w *World) runDeployments() {
 		}
 		var conditions []appsv1.DeploymentCondition
 		if int32(len(fresh)) < want && w.refusesPods() {
-			conditions = []appsv1.DeploymentCondition{{Type: appsv1.DeploymentReplicaFailure, Status: corev1.ConditionTrue, Reason: "FailedCreate", Message: quotaExceeded}}
+			conditions = []appsv1.DeploymentCondition{{
+				Type: appsv1.DeploymentReplicaFailure, Status: corev1.ConditionTrue, Reason: "FailedCreate",
+				Message: quotaExceeded,
+			}}
 		}
 		for i := int32(0); int32(len(fresh)) < want && conditions == nil && i < 2*want+2; i++ {
 			if name := fmt.Sprintf("%s-%s-%d", d.Name, hash[:6], i); readPod(w, name) == nil {
@@ -171,7 +177,9 @@ func (w *World) runDeployments() {
 				fresh = append(fresh, p)
 			}
 		}
-		slices.SortStableFunc(old, func(a, b *corev1.Pod) int { return boolInt(observed.IsPodReady(a)) - boolInt(observed.IsPodReady(b)) })
+		slices.SortStableFunc(old, func(a, b *corev1.Pod) int {
+			return boolInt(observed.IsPodReady(a)) - boolInt(observed.IsPodReady(b))
+		})
 		for _, p := range append(old, fresh[min(want, int32(len(fresh))):]...) {
 			if observed.IsPodReady(p) {
 				if ready <= want {
@@ -182,7 +190,8 @@ func (w *World) runDeployments() {
 			w.API.Delete(p, metav1.DeleteOptions{})
 		}
 		status := d.Status
-		status.ObservedGeneration, status.Replicas, status.ReadyReplicas = d.Generation, int32(len(fresh)+len(old)), ready
+		status.ObservedGeneration, status.Replicas, status.ReadyReplicas = d.Generation,
+			int32(len(fresh)+len(old)), ready
 		status.UpdatedReplicas, status.AvailableReplicas, status.Conditions = int32(len(fresh)), ready, conditions
 		if !equality.Semantic.DeepEqual(status, d.Status) {
 			next := d.DeepCopy()
@@ -219,7 +228,9 @@ func (w *World) runAutoscalers() {
 		}
 		next := d.DeepCopy()
 		next.Spec.Replicas = &want
-		_, err := w.API.OtherKube.AppsV1().Deployments(w.namespace).Update(bg, next, metav1.UpdateOptions{FieldManager: "autoscaler"})
+		_, err := w.API.OtherKube.AppsV1().Deployments(w.namespace).Update(bg, next, metav1.UpdateOptions{
+			FieldManager: "autoscaler",
+		})
 		if err != nil {
 			w.ReportViolation("the autoscaler cannot scale: %v", err)
 		}
@@ -248,7 +259,8 @@ func (w *World) collectGarbage() {
 	}
 	for _, o := range w.allObjects() {
 		refs := o.GetOwnerReferences()
-		if len(refs) == 0 || o.GetDeletionTimestamp() != nil || slices.ContainsFunc(refs, func(r metav1.OwnerReference) bool { return uids[string(r.UID)] }) {
+		if len(refs) == 0 || o.GetDeletionTimestamp() != nil ||
+			slices.ContainsFunc(refs, func(r metav1.OwnerReference) bool { return uids[string(r.UID)] }) {
 			continue
 		}
 		w.API.Delete(o.(runtime.Object), metav1.DeleteOptions{})

@@ -1,9 +1,9 @@
 // Copyright 2026 The Cell Operator Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package sim simulates everything around the operator, for tests and for the plans of the tools: an API server in memory, the controllers of StatefulSets,
-// Deployments and autoscalers, the garbage collector, volumes, the scheduler, nodes with their kubelets, and the
-// programs in the pods, which are PDs (pdsim), stores and proxies.
+// Package sim simulates everything around the operator, for tests and for the plans of the tools: an API server in
+// memory, the controllers of StatefulSets, Deployments and autoscalers, the garbage collector, volumes, the scheduler,
+// nodes with their kubelets, and the programs in the pods, which are PDs (pdsim), stores and proxies.
 //
 // [API] is the API server. It adds to client-go's fake clientsets what they lack: UIDs, versions, generations,
 // preconditions, conflicts and server-side apply. OtherKube and OtherCells are for changes by others.

@@ -20,7 +20,9 @@ import (
 // TaintOutOfService taints a dead node as an administrator does who knows that it is off. Its pods are then removed.
 func (w *World) TaintOutOfService(name string) {
 	n := Read[corev1.Node](w.API, "", name).DeepCopy()
-	n.Spec.Taints = append(n.Spec.Taints, corev1.Taint{Key: corev1.TaintNodeOutOfService, Value: "nodeshutdown", Effect: corev1.TaintEffectNoExecute})
+	n.Spec.Taints = append(n.Spec.Taints, corev1.Taint{
+		Key: corev1.TaintNodeOutOfService, Value: "nodeshutdown", Effect: corev1.TaintEffectNoExecute,
+	})
 	w.API.Replace(n, true)
 }
 
@@ -31,7 +33,9 @@ func (w *World) forceDeletePods() {
 		if p.Spec.NodeName == "" || w.isNodeAlive(p.Spec.NodeName) || n == nil {
 			continue
 		}
-		if slices.ContainsFunc(n.Spec.Taints, func(t corev1.Taint) bool { return t.Key == corev1.TaintNodeOutOfService }) {
+		if slices.ContainsFunc(n.Spec.Taints, func(t corev1.Taint) bool {
+			return t.Key == corev1.TaintNodeOutOfService
+		}) {
 			w.API.ForceDelete(p)
 		}
 	}

@@ -174,7 +174,8 @@ type watcher struct {
 }
 
 func (h *history) startWatch(w *watcher, version int) watch.Interface {
-	w.history, w.out, w.wake, w.stop, w.startVersion = h, make(chan watch.Event), make(chan struct{}, 1), make(chan struct{}), version
+	w.history, w.out, w.wake, w.stop, w.startVersion = h, make(chan watch.Event),
+		make(chan struct{}, 1), make(chan struct{}), version
 	w.nextIndex = h.indexAfter(version)
 	h.mu.Lock()
 	h.wake[w.wake] = true
@@ -198,7 +199,13 @@ func (w *watcher) run() {
 	}()
 	for {
 		if w.sight.Cut(w.startVersion) {
-			w.send(watch.Event{Type: watch.Error, Object: &metav1.Status{Status: metav1.StatusFailure, Code: 410, Reason: metav1.StatusReasonExpired, Message: "too old resource version"}})
+			w.send(watch.Event{
+				Type: watch.Error,
+				Object: &metav1.Status{
+					Status: metav1.StatusFailure, Code: 410, Reason: metav1.StatusReasonExpired,
+					Message: "too old resource version",
+				},
+			})
 			return
 		}
 		e, ok := w.history.eventAt(w.nextIndex)

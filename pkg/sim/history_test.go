@@ -27,7 +27,9 @@ func (b *testSight) Pass(e Event) bool  { return e.Name.Name != b.hide }
 func (b *testSight) Cut(began int) bool { return began < b.cut }
 
 func labelledConfigMap(name string) *corev1.ConfigMap {
-	return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: name, Labels: map[string]string{"app": "mine"}}}
+	return &corev1.ConfigMap{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: name, Labels: map[string]string{"app": "mine"}},
+	}
 }
 
 // receivedEvents returns the events that a watch has delivered so far.
@@ -67,7 +69,9 @@ func TestSightHorizon(t *testing.T) {
 		assert.Equal(t, "old", list.Items[0].Name)
 		assert.Equal(t, strconv.Itoa(sight.horizon), list.ResourceVersion)
 
-		w, err := kube.CoreV1().ConfigMaps("ns").Watch(t.Context(), metav1.ListOptions{ResourceVersion: list.ResourceVersion})
+		w, err := kube.CoreV1().ConfigMaps("ns").Watch(t.Context(), metav1.ListOptions{
+			ResourceVersion: list.ResourceVersion,
+		})
 		require.NoError(t, err)
 		defer w.Stop()
 		assert.Empty(t, receivedEvents(w))
@@ -82,7 +86,9 @@ func TestSightHidesAndCuts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		api, sight := NewAPI(), &testSight{hide: "hidden"}
 		kube, _ := api.Connect(Link{Sight: sight})
-		w, err := kube.CoreV1().ConfigMaps("ns").Watch(t.Context(), metav1.ListOptions{ResourceVersion: strconv.Itoa(api.LastVersion())})
+		w, err := kube.CoreV1().ConfigMaps("ns").Watch(t.Context(), metav1.ListOptions{
+			ResourceVersion: strconv.Itoa(api.LastVersion()),
+		})
 		require.NoError(t, err)
 		api.PauseWatches()
 		api.Create(labelledConfigMap("hidden"))
@@ -138,7 +144,9 @@ func TestGracefulDeletion(t *testing.T) {
 	api := NewAPI()
 	api.EnableGracefulDeletion()
 	for name, node := range map[string]string{"waiting": "", "placed": "node"} {
-		api.Create(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: name}, Spec: corev1.PodSpec{NodeName: node}})
+		api.Create(&corev1.Pod{
+			ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: name}, Spec: corev1.PodSpec{NodeName: node},
+		})
 		api.Delete(Read[corev1.Pod](api, "ns", name), metav1.DeleteOptions{})
 	}
 	assert.Nil(t, Read[corev1.Pod](api, "ns", "waiting"))

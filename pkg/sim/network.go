@@ -70,8 +70,9 @@ func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	return pdsim.Serve(n.handler, r)
 }
 
-// PDClients returns a factory of clients of the PDs. If wrap is not nil, all requests pass through its handler, except those
-// for the lists of stores and cells: they are read from memory, since the JSON of thousands of cells takes too long.
+// PDClients returns a factory of clients of the PDs. If wrap is not nil, all requests pass through its handler, except
+// those for the lists of stores and cells: they are read from memory, since the JSON of thousands of cells takes too
+// long.
 func (w *World) PDClients(wrap func(http.Handler) http.Handler) pdapi.Factory {
 	factory := pdapi.NewFactory(pdapi.Options{Transport: w.Connect(wrap), Now: w.now})
 	return func(endpoints []string) pdapi.Client { return directClient{factory(endpoints), w} }

@@ -31,8 +31,14 @@ const (
 func (w *World) addNode(name, zone string) {
 	w.nodes[name] = &node{}
 	w.API.Create(&corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{corev1.LabelHostname: name, corev1.LabelTopologyZone: zone}},
-		Status:     corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue, LastTransitionTime: w.timestamp()}}},
+		ObjectMeta: metav1.ObjectMeta{
+			Name: name, Labels: map[string]string{corev1.LabelHostname: name, corev1.LabelTopologyZone: zone},
+		},
+		Status: corev1.NodeStatus{
+			Conditions: []corev1.NodeCondition{{
+				Type: corev1.NodeReady, Status: corev1.ConditionTrue, LastTransitionTime: w.timestamp(),
+			}},
+		},
 	})
 }
 
@@ -98,13 +104,16 @@ func isReadyCondition(c corev1.NodeCondition) bool { return c.Type == corev1.Nod
 
 // acceptsPod reports whether a node takes new pods, and this one in particular. Free CPU and memory do not matter.
 func acceptsPod(n *corev1.Node, p *corev1.Pod) bool {
-	ready := slices.ContainsFunc(n.Status.Conditions, func(c corev1.NodeCondition) bool { return isReadyCondition(c) && c.Status == corev1.ConditionTrue })
+	ready := slices.ContainsFunc(n.Status.Conditions, func(c corev1.NodeCondition) bool {
+		return isReadyCondition(c) && c.Status == corev1.ConditionTrue
+	})
 	if n.Spec.Unschedulable || !ready {
 		return false
 	}
-	if _, refused := schedulinghelpers.FindMatchingUntoleratedTaint(klog.Background(), n.Spec.Taints, p.Spec.Tolerations, func(t *corev1.Taint) bool {
-		return t.Effect != corev1.TaintEffectPreferNoSchedule
-	}, true); refused {
+	if _, refused := schedulinghelpers.FindMatchingUntoleratedTaint(klog.Background(),
+		n.Spec.Taints, p.Spec.Tolerations, func(t *corev1.Taint) bool {
+			return t.Effect != corev1.TaintEffectPreferNoSchedule
+		}, true); refused {
 		return false
 	}
 	wanted, err := nodeaffinity.GetRequiredNodeAffinity(p).Match(n)
@@ -124,7 +133,8 @@ func (w *World) runNodeController() {
 		}
 		if ready >= 0 && object.Status.Conditions[ready].Status != status {
 			next := object.DeepCopy()
-			next.Status.Conditions[ready].Status, next.Status.Conditions[ready].LastTransitionTime = status, w.timestamp()
+			next.Status.Conditions[ready].Status, next.Status.Conditions[ready].LastTransitionTime = status,
+				w.timestamp()
 			w.API.Replace(next, false)
 		}
 		if !silent {

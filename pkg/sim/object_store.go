@@ -79,7 +79,9 @@ func (s *objectStore) put(r schema.GroupVersionResource, o runtime.Object, creat
 	was := s.objects[r][key]
 	s.objects[r][key] = o
 	s.mu.Unlock()
-	s.history.add(Event{Version: parseVersion(m.GetResourceVersion(), 0), Type: event, Resource: r, Name: key, Object: o, previous: was})
+	s.history.add(Event{
+		Version: parseVersion(m.GetResourceVersion(), 0), Type: event, Resource: r, Name: key, Object: o, previous: was,
+	})
 	return nil
 }
 

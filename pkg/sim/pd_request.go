@@ -30,7 +30,8 @@ func ParsePDRequest(r *http.Request) (Request, bool) {
 	case strings.HasSuffix(r.URL.Path, "/member/add"):
 		return Request{Verb: AddMember, Resource: "member", Body: parseMemberChange(r).peerURL()}, true
 	case strings.HasSuffix(r.URL.Path, "/member/remove"):
-		return Request{Verb: RemoveMember, Resource: "member", Name: strconv.FormatUint(parseMemberChange(r).ID, 16)}, true
+		return Request{Verb: RemoveMember, Resource: "member", Name: strconv.FormatUint(parseMemberChange(r).ID, 16)},
+			true
 	case r.Method == http.MethodGet || !strings.HasPrefix(r.URL.Path, "/pd/"):
 		return Request{}, false
 	case r.Method == http.MethodDelete && r.URL.Query().Has("force"):

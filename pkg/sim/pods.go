@@ -109,7 +109,8 @@ func (w *World) schedulePod(p *corev1.Pod) {
 		}
 	}
 	if best == "" {
-		w.markUnschedulable(p, fmt.Sprintf("0/%d nodes are available: %d node(s) had volume node affinity conflict.", len(w.nodes), len(w.nodes)))
+		w.markUnschedulable(p, fmt.Sprintf("0/%d nodes are available: %d node(s) had volume node affinity conflict.",
+			len(w.nodes), len(w.nodes)))
 		return
 	}
 	if claim != nil {
@@ -197,7 +198,9 @@ func (w *World) markWaiting(p *corev1.Pod, reason, message string, exit int32) {
 		}
 	}
 	if exit != 0 {
-		s.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{ExitCode: exit, Reason: "Error", Message: message}
+		s.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{
+			ExitCode: exit, Reason: "Error", Message: message,
+		}
 	}
 	next.Status.ContainerStatuses = []corev1.ContainerStatus{s}
 	w.setUnready(next)
@@ -215,8 +218,10 @@ func (w *World) markRunning(p *corev1.Pod) {
 		next.Status.PodIP = w.nextIP()
 		next.Status.PodIPs = []corev1.PodIP{{IP: next.Status.PodIP}}
 	}
-	next.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: p.Spec.Containers[0].Name, Image: p.Spec.Containers[0].Image, RestartCount: restarts,
-		State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: w.timestamp()}}}}
+	next.Status.ContainerStatuses = []corev1.ContainerStatus{
+		{Name: p.Spec.Containers[0].Name, Image: p.Spec.Containers[0].Image, RestartCount: restarts,
+			State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: w.timestamp()}}},
+	}
 	w.setUnready(next)
 	w.API.Replace(next, false)
 }
@@ -245,8 +250,12 @@ func (w *World) setReady(p *corev1.Pod, ready bool) {
 }
 
 // setCondition sets a condition, and keeps its transition time if the status is the same.
-func (w *World) setCondition(p *corev1.Pod, kind corev1.PodConditionType, status corev1.ConditionStatus, reason, message string) {
-	c := corev1.PodCondition{Type: kind, Status: status, Reason: reason, Message: message, LastTransitionTime: w.timestamp()}
+func (w *World) setCondition(
+	p *corev1.Pod, kind corev1.PodConditionType, status corev1.ConditionStatus, reason, message string,
+) {
+	c := corev1.PodCondition{
+		Type: kind, Status: status, Reason: reason, Message: message, LastTransitionTime: w.timestamp(),
+	}
 	i := slices.IndexFunc(p.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == kind })
 	if i < 0 {
 		p.Status.Conditions = append(p.Status.Conditions, c)

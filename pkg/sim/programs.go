@@ -215,7 +215,9 @@ func (s *Programs) formCluster(j startplan.Membership) {
 
 // applyLimits applies the limits from a program's flags to PD.
 func (s *Programs) applyLimits(p *corev1.Pod) {
-	s.PD.SetLimits(int(s.numericFlag(p, "limit-replicas")), time.Duration(s.numericFlag(p, "interval-store-down"))*time.Second, time.Duration(s.numericFlag(p, "limit-peer-down"))*time.Second)
+	s.PD.SetLimits(int(s.numericFlag(p, "limit-replicas")),
+		time.Duration(s.numericFlag(p, "interval-store-down"))*time.Second,
+		time.Duration(s.numericFlag(p, "limit-peer-down"))*time.Second)
 }
 
 // numericFlag returns a number from a program's command line, or 0 if the flag is not set.
@@ -267,7 +269,8 @@ var errCorrupted = errors.New("raft log is damaged")
 // hasLeader reports whether PD has a running leader and a quorum.
 func (s *Programs) hasLeader() bool {
 	leader := s.PD.Leader()
-	return leader != "" && s.HasQuorum() && slices.ContainsFunc(s.PD.MemberInfos(), func(m pdsim.MemberInfo) bool { return m.Name == leader && m.Running })
+	return leader != "" && s.HasQuorum() &&
+		slices.ContainsFunc(s.PD.MemberInfos(), func(m pdsim.MemberInfo) bool { return m.Name == leader && m.Running })
 }
 
 // startStore starts a store once its location is known and PD has a leader.
@@ -317,7 +320,9 @@ func (s *Programs) MovableLeaders(id uint64) int {
 	}
 	n := 0
 	for _, c := range s.PD.CellInfos() {
-		movable := slices.ContainsFunc(c.Peers, func(p uint64) bool { return running[p] && !slices.Contains(c.Pending, p) })
+		movable := slices.ContainsFunc(c.Peers, func(p uint64) bool {
+			return running[p] && !slices.Contains(c.Pending, p)
+		})
 		if c.Leader == id && movable {
 			n++
 		}

@@ -70,7 +70,8 @@ func averageReplicaSize(c *observed.Cluster) uint64 {
 func (w *World) restoreNodes() {
 	for _, n := range ReadAll[corev1.Node](w.API, "") {
 		state := &node{}
-		if i := slices.IndexFunc(n.Status.Conditions, isReadyCondition); i >= 0 && n.Status.Conditions[i].Status != corev1.ConditionTrue {
+		if i := slices.IndexFunc(n.Status.Conditions, isReadyCondition); i >= 0 &&
+			n.Status.Conditions[i].Status != corev1.ConditionTrue {
 			state.dead, state.diedAt = true, n.Status.Conditions[i].LastTransitionTime.Add(-nodeGrace)
 		}
 		w.nodes[n.Name] = state
@@ -156,7 +157,8 @@ func (w *World) restorePrograms(c *observed.Cluster) {
 		}
 	}
 	w.PD = pdsim.Restore(w.pdConfig(), pdsim.State{
-		System: c.PDState.System, Members: c.PDState.Members, Leader: c.PDLeaderPod(), Stores: c.PDState.Stores, Cells: c.PDState.Cells,
+		System: c.PDState.System, Members: c.PDState.Members, Leader: c.PDLeaderPod(), Stores: c.PDState.Stores,
+		Cells:   c.PDState.Cells,
 		Running: func(id uint64) bool { return running[id] },
 	})
 	for name := range w.processes {
@@ -168,7 +170,8 @@ func (w *World) restorePrograms(c *observed.Cluster) {
 
 // isFailing reports whether a pod does not work, and is not just starting.
 func isFailing(c *observed.Cluster, p *corev1.Pod) bool {
-	return observed.DiagnosePod(p) != (observed.PodProblem{}) || observed.NotReadyFor(p, c.Now) > observed.RecoveryPeriod
+	return observed.DiagnosePod(p) != (observed.PodProblem{}) ||
+		observed.NotReadyFor(p, c.Now) > observed.RecoveryPeriod
 }
 
 // failureKey identifies what a pod runs, and on which data.

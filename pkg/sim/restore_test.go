@@ -15,11 +15,13 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
 )
 
-// A loaded object keeps its identity. The operator's next apply removes what is no longer wanted, but leaves alone what others
-// have set.
+// A loaded object keeps its identity. The operator's next apply removes what is no longer wanted, but leaves alone what
+// others have set.
 func TestLoad(t *testing.T) {
 	labels := naming.Labels("demo", naming.Proxy)
-	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo-proxy", UID: "x", Generation: 7, Labels: labels}}
+	d := &appsv1.Deployment{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "demo-proxy", UID: "x", Generation: 7, Labels: labels},
+	}
 	d.Spec.Replicas, d.Spec.MinReadySeconds, d.Spec.Paused = new(int32(5)), 3, true
 	api := NewAPI()
 	require.NoError(t, api.Load(d))
@@ -27,7 +29,8 @@ func TestLoad(t *testing.T) {
 	assert.Equal(t, int64(7), Read[appsv1.Deployment](api, "ns", "demo-proxy").Generation)
 
 	_, err := api.Kube.AppsV1().Deployments("ns").Patch(t.Context(), "demo-proxy", types.ApplyPatchType,
-		[]byte(`{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"demo-proxy","uid":"x"},"spec":{"minReadySeconds":4}}`),
+		[]byte(`{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"demo-proxy","uid":"x"},`+
+			`"spec":{"minReadySeconds":4}}`),
 		metav1.PatchOptions{FieldManager: naming.FieldManager, Force: new(true)})
 	require.NoError(t, err)
 	after := Read[appsv1.Deployment](api, "ns", "demo-proxy")

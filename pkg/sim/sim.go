@@ -55,7 +55,8 @@ type World struct {
 	dataMovesAtOnce bool
 	// replicaSize is the size of a cell's replica in bytes, or 0 if sizes do not matter.
 	replicaSize uint64
-	// foreignOwners are the UIDs of owners outside of this world, such as that of the application which a cluster is part of.
+	// foreignOwners are the UIDs of owners outside of this world, such as that of the application which a cluster is
+	// part of.
 	foreignOwners map[string]bool
 	// failing holds what the pods run that were not working when the world began, by name.
 	failing map[string]string
@@ -83,7 +84,10 @@ func New(api *API, nodes int) *World {
 	}
 	expand := true
 	mode := storagev1.VolumeBindingWaitForFirstConsumer
-	api.Create(&storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: Class}, Provisioner: "sim", AllowVolumeExpansion: &expand, VolumeBindingMode: &mode})
+	api.Create(&storagev1.StorageClass{
+		ObjectMeta: metav1.ObjectMeta{Name: Class}, Provisioner: "sim", AllowVolumeExpansion: &expand,
+		VolumeBindingMode: &mode,
+	})
 	return w
 }
 
@@ -155,7 +159,9 @@ func (w *World) nextIP() string {
 	for {
 		w.lastIP++
 		ip := net.IPv4(10, 0, byte(w.lastIP>>8), byte(w.lastIP)).String()
-		if !slices.ContainsFunc(ReadAll[corev1.Pod](w.API, w.namespace), func(p *corev1.Pod) bool { return p.Status.PodIP == ip }) {
+		if !slices.ContainsFunc(ReadAll[corev1.Pod](w.API, w.namespace), func(p *corev1.Pod) bool {
+			return p.Status.PodIP == ip
+		}) {
 			return ip
 		}
 	}

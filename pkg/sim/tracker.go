@@ -45,11 +45,16 @@ type tracker struct {
 var _ testing.ObjectTracker = (*tracker)(nil)
 
 func newTracker(h *history, mu *sync.Mutex, scheme *runtime.Scheme, types func() managedfields.TypeConverter) *tracker {
-	return &tracker{objectStore: newObjectStore(h), scheme: scheme, kinds: kindsByResource(scheme), types: types, mu: mu, now: time.Now}
+	return &tracker{
+		objectStore: newObjectStore(h), scheme: scheme, kinds: kindsByResource(scheme), types: types, mu: mu,
+		now: time.Now,
+	}
 }
 
 // Create implements testing.ObjectTracker.
-func (t *tracker) Create(gvr schema.GroupVersionResource, o runtime.Object, ns string, opts ...metav1.CreateOptions) error {
+func (t *tracker) Create(
+	gvr schema.GroupVersionResource, o runtime.Object, ns string, opts ...metav1.CreateOptions,
+) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	o, err := t.withManagedFields(gvr, nil, o, fieldManagerOf(opts))
@@ -100,8 +105,8 @@ func (t *tracker) load(gvr schema.GroupVersionResource, o runtime.Object) error 
 	return t.put(gvr, o, true)
 }
 
-// ownSpec returns managed fields by which the operator has applied the spec of an object, so that its next apply can remove
-// parts of it. Labels, annotations and the replicas of Deployments may be somebody else's.
+// ownSpec returns managed fields by which the operator has applied the spec of an object, so that its next apply can
+// remove parts of it. Labels, annotations and the replicas of Deployments may be somebody else's.
 func (t *tracker) ownSpec(gvr schema.GroupVersionResource, o runtime.Object) ([]metav1.ManagedFieldsEntry, error) {
 	spec := withoutFields(o, []string{"status", "metadata", "spec.template.metadata"})
 	if gvr.Resource == "deployments" {
@@ -124,7 +129,9 @@ func (t *tracker) ownSpec(gvr schema.GroupVersionResource, o runtime.Object) ([]
 }
 
 // Update implements testing.ObjectTracker.
-func (t *tracker) Update(gvr schema.GroupVersionResource, o runtime.Object, ns string, opts ...metav1.UpdateOptions) error {
+func (t *tracker) Update(
+	gvr schema.GroupVersionResource, o runtime.Object, ns string, opts ...metav1.UpdateOptions,
+) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	live, err := t.storedObject(gvr, ns, o)
@@ -132,7 +139,8 @@ func (t *tracker) Update(gvr schema.GroupVersionResource, o runtime.Object, ns s
 		return err
 	}
 	if a, b := mustAccess(o).GetUID(), mustAccess(live).GetUID(); a != "" && a != b {
-		return newConflict(gvr, mustAccess(o).GetName(), fmt.Sprintf("Precondition failed: UID in precondition: %s, UID in object meta: %s", a, b))
+		return newConflict(gvr, mustAccess(o).GetName(),
+			fmt.Sprintf("Precondition failed: UID in precondition: %s, UID in object meta: %s", a, b))
 	}
 	if o, err = t.withManagedFields(gvr, live, o, fieldManagerOf(opts)); err != nil {
 		return err
@@ -141,7 +149,9 @@ func (t *tracker) Update(gvr schema.GroupVersionResource, o runtime.Object, ns s
 }
 
 // Patch implements testing.ObjectTracker. The object is already patched.
-func (t *tracker) Patch(gvr schema.GroupVersionResource, o runtime.Object, ns string, opts ...metav1.PatchOptions) error {
+func (t *tracker) Patch(
+	gvr schema.GroupVersionResource, o runtime.Object, ns string, opts ...metav1.PatchOptions,
+) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	live, err := t.storedObject(gvr, ns, o)
@@ -155,7 +165,9 @@ func (t *tracker) Patch(gvr schema.GroupVersionResource, o runtime.Object, ns st
 }
 
 // Apply implements testing.ObjectTracker with server-side apply.
-func (t *tracker) Apply(gvr schema.GroupVersionResource, o runtime.Object, ns string, opts ...metav1.PatchOptions) error {
+func (t *tracker) Apply(
+	gvr schema.GroupVersionResource, o runtime.Object, ns string, opts ...metav1.PatchOptions,
+) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	m, err := meta.Accessor(o)
@@ -165,7 +177,8 @@ func (t *tracker) Apply(gvr schema.GroupVersionResource, o runtime.Object, ns st
 	live, err := t.get(gvr, ns, m.GetName())
 	exists := err == nil
 	if !exists && m.GetUID() != "" {
-		return newConflict(gvr, m.GetName(), fmt.Sprintf("uid mismatch: the provided object specified uid %s, and no existing object was found", m.GetUID()))
+		return newConflict(gvr, m.GetName(), fmt.Sprintf("uid mismatch: the provided object specified uid %s, "+
+			"and no existing object was found", m.GetUID()))
 	}
 	if !exists && !apierrors.IsNotFound(err) {
 		return err
@@ -234,7 +247,8 @@ func copyStatus(from, to runtime.Object) error {
 func (t *tracker) replaceLocked(gvr schema.GroupVersionResource, ns string, live, o runtime.Object) error {
 	was, is := mustAccess(live), mustAccess(o)
 	if v := is.GetResourceVersion(); v != "" && v != was.GetResourceVersion() {
-		return newConflict(gvr, is.GetName(), "the object has been modified; please apply your changes to the latest version and try again")
+		return newConflict(gvr, is.GetName(),
+			"the object has been modified; please apply your changes to the latest version and try again")
 	}
 	if uid := is.GetUID(); uid != "" && uid != was.GetUID() {
 		return t.invalidError(gvr, o, "uid", uid, "field is immutable")
@@ -272,13 +286,16 @@ func (t *tracker) Delete(gvr schema.GroupVersionResource, ns, name string, opts 
 	if len(opts) > 0 && opts[0].Preconditions != nil {
 		p := opts[0].Preconditions
 		if p.UID != nil && *p.UID != m.GetUID() {
-			return newConflict(gvr, name, fmt.Sprintf("Precondition failed: UID in precondition: %s, UID in object meta: %s", *p.UID, m.GetUID()))
+			return newConflict(gvr, name,
+				fmt.Sprintf("Precondition failed: UID in precondition: %s, UID in object meta: %s", *p.UID, m.GetUID()))
 		}
 		if p.ResourceVersion != nil && *p.ResourceVersion != m.GetResourceVersion() {
-			return newConflict(gvr, name, fmt.Sprintf("Precondition failed: ResourceVersion in precondition: %s, ResourceVersion in object meta: %s", *p.ResourceVersion, m.GetResourceVersion()))
+			return newConflict(gvr, name, fmt.Sprintf("Precondition failed: ResourceVersion in precondition: "+
+				"%s, ResourceVersion in object meta: %s", *p.ResourceVersion, m.GetResourceVersion()))
 		}
 	}
-	grace, orphans := t.gracePeriod(live, opts), t.graceful && len(opts) > 0 && opts[0].PropagationPolicy != nil && *opts[0].PropagationPolicy == metav1.DeletePropagationOrphan
+	grace, orphans := t.gracePeriod(live, opts), t.graceful && len(opts) > 0 && opts[0].PropagationPolicy != nil &&
+		*opts[0].PropagationPolicy == metav1.DeletePropagationOrphan
 	if len(m.GetFinalizers()) == 0 && grace == 0 && !orphans {
 		return t.remove(gvr, ns, name)
 	}
@@ -334,7 +351,9 @@ func (t *tracker) newObject(gvr schema.GroupVersionResource) (runtime.Object, er
 }
 
 // withManagedFields records which manager wrote which fields, so that server-side apply can detect conflicts.
-func (t *tracker) withManagedFields(gvr schema.GroupVersionResource, live, o runtime.Object, manager string) (runtime.Object, error) {
+func (t *tracker) withManagedFields(
+	gvr schema.GroupVersionResource, live, o runtime.Object, manager string,
+) (runtime.Object, error) {
 	o = o.DeepCopyObject()
 	if t.types == nil || neverApplied[gvr.Resource] {
 		return o, nil
@@ -355,14 +374,17 @@ func (t *tracker) withManagedFields(gvr schema.GroupVersionResource, live, o run
 
 // neverApplied lists resources that are never written by server-side apply. Their managed fields are not
 // tracked.
-var neverApplied = map[string]bool{"pods": true, "persistentvolumeclaims": true, "persistentvolumes": true, "nodes": true}
+var neverApplied = map[string]bool{
+	"pods": true, "persistentvolumeclaims": true, "persistentvolumes": true, "nodes": true,
+}
 
 func (t *tracker) newFieldManager(gvr schema.GroupVersionResource) (*managedfields.FieldManager, error) {
 	if t.types == nil {
 		return nil, fmt.Errorf("no server-side apply of %s here", gvr.Resource)
 	}
 	gvk := t.kinds[gvr]
-	return managedfields.NewDefaultFieldManager(t.types(), t.scheme, noDefaults{}, t.scheme, gvk, gvk.GroupVersion(), "", nil)
+	return managedfields.NewDefaultFieldManager(t.types(), t.scheme, noDefaults{}, t.scheme, gvk,
+		gvk.GroupVersion(), "", nil)
 }
 
 type noDefaults struct{}
@@ -380,11 +402,16 @@ func (t *tracker) validateOwners(gvr schema.GroupVersionResource, o runtime.Obje
 	if controllers < 2 {
 		return nil
 	}
-	return t.invalidError(gvr, o, "ownerReferences", m.GetOwnerReferences(), "Only one reference can have Controller set to true")
+	return t.invalidError(gvr, o, "ownerReferences", m.GetOwnerReferences(),
+		"Only one reference can have Controller set to true")
 }
 
-func (t *tracker) invalidError(gvr schema.GroupVersionResource, o runtime.Object, name string, value any, why string) error {
-	return apierrors.NewInvalid(t.kinds[gvr].GroupKind(), mustAccess(o).GetName(), field.ErrorList{field.Invalid(field.NewPath("metadata", name), value, why)})
+func (t *tracker) invalidError(
+	gvr schema.GroupVersionResource, o runtime.Object, name string, value any, why string,
+) error {
+	return apierrors.NewInvalid(t.kinds[gvr].GroupKind(), mustAccess(o).GetName(), field.ErrorList{
+		field.Invalid(field.NewPath("metadata", name), value, why),
+	})
 }
 
 func newConflict(gvr schema.GroupVersionResource, name, why string) error {

@@ -29,7 +29,9 @@ func (t *tracker) Add(o runtime.Object) error {
 }
 
 // Get implements testing.ObjectTracker.
-func (t *tracker) Get(gvr schema.GroupVersionResource, ns, name string, _ ...metav1.GetOptions) (runtime.Object, error) {
+func (t *tracker) Get(
+	gvr schema.GroupVersionResource, ns, name string, _ ...metav1.GetOptions,
+) (runtime.Object, error) {
 	o, err := t.get(gvr, ns, name)
 	if err != nil {
 		return nil, err
@@ -38,12 +40,16 @@ func (t *tracker) Get(gvr schema.GroupVersionResource, ns, name string, _ ...met
 }
 
 // List implements testing.ObjectTracker.
-func (t *tracker) List(gvr schema.GroupVersionResource, gvk schema.GroupVersionKind, ns string, _ ...metav1.ListOptions) (runtime.Object, error) {
+func (t *tracker) List(
+	gvr schema.GroupVersionResource, gvk schema.GroupVersionKind, ns string, _ ...metav1.ListOptions,
+) (runtime.Object, error) {
 	return t.listFor(fullSight{}, gvr, gvk, ns)
 }
 
 // listFor returns a list as a client with a Sight sees it.
-func (t *tracker) listFor(sight Sight, gvr schema.GroupVersionResource, gvk schema.GroupVersionKind, ns string) (runtime.Object, error) {
+func (t *tracker) listFor(
+	sight Sight, gvr schema.GroupVersionResource, gvk schema.GroupVersionKind, ns string,
+) (runtime.Object, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	list, err := t.scheme.New(gvk.GroupVersion().WithKind(gvk.Kind + "List"))
@@ -72,7 +78,9 @@ func (t *tracker) listFor(sight Sight, gvr schema.GroupVersionResource, gvk sche
 }
 
 // Watch implements testing.ObjectTracker.
-func (t *tracker) Watch(gvr schema.GroupVersionResource, ns string, opts ...metav1.ListOptions) (watch.Interface, error) {
+func (t *tracker) Watch(
+	gvr schema.GroupVersionResource, ns string, opts ...metav1.ListOptions,
+) (watch.Interface, error) {
 	var o metav1.ListOptions
 	if len(opts) > 0 {
 		o = opts[0]
@@ -81,7 +89,9 @@ func (t *tracker) Watch(gvr schema.GroupVersionResource, ns string, opts ...meta
 }
 
 // watchFor starts a watch as a client with a Sight sees it. Without a version, the watch starts now.
-func (t *tracker) watchFor(sight Sight, gvr schema.GroupVersionResource, ns string, o metav1.ListOptions) watch.Interface {
+func (t *tracker) watchFor(
+	sight Sight, gvr schema.GroupVersionResource, ns string, o metav1.ListOptions,
+) watch.Interface {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	selector, _, _ := testing.ExtractFromListOptions(o)

@@ -44,18 +44,27 @@ func (w *World) bindClaim(c *corev1.PersistentVolumeClaim, nodeName string) {
 	v := &corev1.PersistentVolume{
 		ObjectMeta: metav1.ObjectMeta{Name: "pv-" + string(c.UID)},
 		Spec: corev1.PersistentVolumeSpec{
-			Capacity: maps.Clone(c.Spec.Resources.Requests), AccessModes: c.Spec.AccessModes, StorageClassName: ptr.Deref(c.Spec.StorageClassName, ""),
+			Capacity: maps.Clone(c.Spec.Resources.Requests), AccessModes: c.Spec.AccessModes,
+			StorageClassName:              ptr.Deref(c.Spec.StorageClassName, ""),
 			PersistentVolumeReclaimPolicy: corev1.PersistentVolumeReclaimDelete,
-			ClaimRef:                      &corev1.ObjectReference{Kind: "PersistentVolumeClaim", Namespace: c.Namespace, Name: c.Name, UID: c.UID},
-			NodeAffinity: &corev1.VolumeNodeAffinity{Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
-				MatchExpressions: []corev1.NodeSelectorRequirement{{Key: corev1.LabelHostname, Operator: corev1.NodeSelectorOpIn, Values: []string{nodeName}}}}}}},
+			ClaimRef: &corev1.ObjectReference{
+				Kind: "PersistentVolumeClaim", Namespace: c.Namespace, Name: c.Name, UID: c.UID,
+			},
+			NodeAffinity: &corev1.VolumeNodeAffinity{
+				Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
+					MatchExpressions: []corev1.NodeSelectorRequirement{{
+						Key: corev1.LabelHostname, Operator: corev1.NodeSelectorOpIn, Values: []string{nodeName},
+					}}}}},
+			},
 		},
 		Status: corev1.PersistentVolumeStatus{Phase: corev1.VolumeBound},
 	}
 	w.API.Create(v)
 	next := c.DeepCopy()
 	next.Spec.VolumeName = v.Name
-	next.Status = corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimBound, Capacity: maps.Clone(c.Spec.Resources.Requests), AccessModes: c.Spec.AccessModes}
+	next.Status = corev1.PersistentVolumeClaimStatus{
+		Phase: corev1.ClaimBound, Capacity: maps.Clone(c.Spec.Resources.Requests), AccessModes: c.Spec.AccessModes,
+	}
 	w.API.Replace(next, false)
 	w.disks[c.UID] = &disk{}
 }
@@ -80,7 +89,9 @@ func (w *World) runVolumes() {
 	for _, c := range ReadAll[corev1.PersistentVolumeClaim](w.API, w.namespace) {
 		switch {
 		case c.DeletionTimestamp != nil && !used[c.Name]:
-			left := slices.DeleteFunc(slices.Clone(c.Finalizers), func(f string) bool { return f == protectionFinalizer })
+			left := slices.DeleteFunc(slices.Clone(c.Finalizers), func(f string) bool {
+				return f == protectionFinalizer
+			})
 			if len(left) == 0 {
 				w.API.ForceDelete(c)
 				continue
@@ -88,7 +99,8 @@ func (w *World) runVolumes() {
 			next := c.DeepCopy()
 			next.Finalizers = left
 			w.API.Replace(next, false)
-		case c.Status.Phase == corev1.ClaimBound && c.Status.Capacity.Storage().Cmp(*c.Spec.Resources.Requests.Storage()) < 0:
+		case c.Status.Phase == corev1.ClaimBound &&
+			c.Status.Capacity.Storage().Cmp(*c.Spec.Resources.Requests.Storage()) < 0:
 			w.growVolume(c, !w.GrowthNeedsRemount)
 		}
 	}
@@ -122,7 +134,8 @@ func (w *World) growVolume(c *corev1.PersistentVolumeClaim, fileSystem bool) {
 		}
 	case len(c.Status.Conditions) == 0:
 		next.Status.Conditions = []corev1.PersistentVolumeClaimCondition{{
-			Type: corev1.PersistentVolumeClaimFileSystemResizePending, Status: corev1.ConditionTrue, LastTransitionTime: w.timestamp()}}
+			Type: corev1.PersistentVolumeClaimFileSystemResizePending, Status: corev1.ConditionTrue,
+			LastTransitionTime: w.timestamp()}}
 	}
 	w.API.Replace(next, false)
 }

@@ -108,7 +108,8 @@ func TestAllows(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			top := parseTopology(test.nodes)
-			assert.Equal(t, test.want, strings.Join(slices.DeleteFunc(strings.Fields(allowedNodes(top, test.rule, findDomains(top, test.there), -1)), func(n string) bool {
+			assert.Equal(t, test.want, strings.Join(slices.DeleteFunc(strings.Fields(allowedNodes(top, test.rule,
+				findDomains(top, test.there), -1)), func(n string) bool {
 				return strings.Contains(test.nodes, n+"!")
 			}), " "))
 		})
@@ -128,8 +129,12 @@ func TestAllowsPinned(t *testing.T) {
 }
 
 func TestKeys(t *testing.T) {
-	nodes := []Node{{Name: "a", Labels: map[string]string{host: "a"}, Open: true}, {Name: "b", Labels: map[string]string{host: "b", zone: "z"}}}
-	assert.Equal(t, []string{host}, New([]string{"rack", zone, host, host}, slices.Values(nodes)).Keys(), "a key that only closed nodes have is passed over, as one that none has")
+	nodes := []Node{
+		{Name: "a", Labels: map[string]string{host: "a"}, Open: true},
+		{Name: "b", Labels: map[string]string{host: "b", zone: "z"}},
+	}
+	assert.Equal(t, []string{host}, New([]string{"rack", zone, host, host}, slices.Values(nodes)).Keys(),
+		"a key that only closed nodes have is passed over, as one that none has")
 	none := New([]string{"rack"}, slices.Values(nodes))
 	assert.Empty(t, none.Keys())
 	p, known := none.DomainOf("a")
@@ -182,7 +187,8 @@ func TestLastMemberFindsDomain(t *testing.T) {
 		}
 		for level, limit := range top.DomainLimits(rule) {
 			if level == len(top.keys)-1 && limit > max(rule.SafePerDomain, 1) {
-				require.Less(t, (limit-1)*top.DomainCount(level), rule.Apart, "seed %d: one less would do as well", seed)
+				require.Less(t, (limit-1)*top.DomainCount(level), rule.Apart,
+					"seed %d: one less would do as well", seed)
 			}
 			for i := range top.DomainCount(level) {
 				if members := j.members[level][int32(i)]; rule.Apart == rule.Members {

@@ -32,7 +32,9 @@ func (t *Topology) WorstLosses(rule Rule, domains []Domain) []Loss {
 			for _, p := range inner {
 				next[p] = min(limit, j.MemberCount(p))
 				l := Loss{Key: key, Value: t.Value(p), Members: j.MemberCount(p), Apart: next[p]}
-				if d := cmp.Or(cmp.Compare(l.Apart, worst.Apart), cmp.Compare(l.Members, worst.Members), cmp.Compare(worst.Value, l.Value)); d > 0 {
+				d := cmp.Or(cmp.Compare(l.Apart, worst.Apart), cmp.Compare(l.Members, worst.Members),
+					cmp.Compare(worst.Value, l.Value))
+				if d > 0 {
 					worst = l
 				}
 			}

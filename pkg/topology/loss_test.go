@@ -57,7 +57,11 @@ func TestWorstLosses(t *testing.T) {
 }
 
 func TestRules(t *testing.T) {
-	for n, want := range map[int]Rule{0: {1, 1, 0}, 1: {1, 1, 0}, 2: {2, 2, 0}, 3: {3, 3, 1}, 4: {4, 4, 1}, 5: {5, 5, 2}, 7: {7, 7, 3}} {
+	for n, want := range map[int]Rule{
+		0: {Members: 1, Apart: 1}, 1: {Members: 1, Apart: 1}, 2: {Members: 2, Apart: 2},
+		3: {Members: 3, Apart: 3, SafePerDomain: 1}, 4: {Members: 4, Apart: 4, SafePerDomain: 1},
+		5: {Members: 5, Apart: 5, SafePerDomain: 2}, 7: {Members: 7, Apart: 7, SafePerDomain: 3},
+	} {
 		assert.Equal(t, want, PDRule(n), n)
 	}
 	assert.Equal(t, Rule{3, 3, 1}, StoreRule(3, 3))

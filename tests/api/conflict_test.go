@@ -56,16 +56,25 @@ func TestNameConflict(t *testing.T) {
 		name, kind, manifest, object string
 		edit                         edit
 	}{
-		{"StatefulSet", "StatefulSet", foreignSet, "demo-pd", combine()},
-		{"Service", "Service", foreignService, "demo-proxy", combine()},
-		{"ConfigMap", "ConfigMap", foreignMap, "demo-start", combine()},
-		{"PodDisruptionBudget", "PodDisruptionBudget", foreignBudget, "demo-store", combine()},
+		{name: "StatefulSet", kind: "StatefulSet", manifest: foreignSet, object: "demo-pd", edit: combine()},
+		{name: "Service", kind: "Service", manifest: foreignService, object: "demo-proxy", edit: combine()},
+		{name: "ConfigMap", kind: "ConfigMap", manifest: foreignMap, object: "demo-start", edit: combine()},
+		{
+			name: "PodDisruptionBudget", kind: "PodDisruptionBudget", manifest: foreignBudget, object: "demo-store",
+			edit: combine(),
+		},
 		// This one has the operator's label, so it is in the operator's cache.
-		{"Service with our label", "Service", foreignService, "demo-pd",
-			combine(set("metadata.name", "demo-pd"), set("metadata.labels", "{app.kubernetes.io/managed-by: cell-operator}"))},
+		{
+			name: "Service with our label", kind: "Service", manifest: foreignService, object: "demo-pd",
+			edit: combine(set("metadata.name", "demo-pd"),
+				set("metadata.labels", "{app.kubernetes.io/managed-by: cell-operator}")),
+		},
 		// This one claims to belong to an earlier cluster of the same name.
-		{"ConfigMap of an earlier cluster", "ConfigMap", foreignMap, "demo-start",
-			combine(set("metadata.labels", "{app.kubernetes.io/managed-by: cell-operator, app.kubernetes.io/instance: demo}"))},
+		{
+			name: "ConfigMap of an earlier cluster", kind: "ConfigMap", manifest: foreignMap, object: "demo-start",
+			edit: combine(set("metadata.labels",
+				"{app.kubernetes.io/managed-by: cell-operator, app.kubernetes.io/instance: demo}")),
+		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -81,7 +90,8 @@ func TestNameConflict(t *testing.T) {
 				d := meta.FindStatusCondition(c.Status.Conditions, v1alpha1.ConditionDegraded)
 				return d != nil && d.Status == metav1.ConditionTrue && d.Reason == v1alpha1.ReasonNameConflict
 			})
-			assert.Contains(t, c.Status.Message, test.kind+" "+test.object+" exists but does not belong to this cluster")
+			assert.Contains(t, c.Status.Message,
+				test.kind+" "+test.object+" exists but does not belong to this cluster")
 			assert.Contains(t, c.Status.Message, "delete it, or give the CellCluster another name")
 			assert.False(t, isReady(c))
 

@@ -81,6 +81,7 @@ func TestConsoleRights(t *testing.T) {
 	assert.Contains(t, string(text), "something has happened")
 	assert.NotContains(t, string(text), "outage")
 
-	_, err = cells.DeepfabricV1alpha1().CellClusters(ns).Patch(t.Context(), o.GetName(), types.MergePatchType, []byte(`{"spec": {"paused": true}}`), metav1.PatchOptions{})
+	_, err = cells.DeepfabricV1alpha1().CellClusters(ns).Patch(t.Context(), o.GetName(), types.MergePatchType,
+		[]byte(`{"spec": {"paused": true}}`), metav1.PatchOptions{})
 	assert.True(t, apierrors.IsForbidden(err), "%v", err)
 }

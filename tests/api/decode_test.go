@@ -17,20 +17,36 @@ import (
 func TestWhatIsStoredDecodes(t *testing.T) {
 	ns := newNamespace(t)
 	tests := []struct{ name, path, value string }{
-		{"duration that is none", "spec.store.config", "{peerDownTime: soon}"},
-		{"duration without a unit", "spec.store.config", `{peerDownTime: "30"}`},
-		{"duration in days", "spec.pd.failover", "{period: 1d}"},
-		{"duration out of range", "spec.pd.config", "{maxStoreDownTime: 9999999999h}"},
-		{"odd exponent", "spec.pd.requests", `{cpu: "1e1.5"}`},
-		{"huge exponent", "spec.pd.requests", `{memory: "1e9999999999999"}`},
-		{"odd exponent of a metric", "spec.proxy.autoscaling", `{maxReplicas: 2, metrics: [{type: Resource, resource: {name: cpu, target: {type: Value, value: "1e1.5"}}}]}`},
-		{"odd exponent of a divisor", "spec.pd.env", `[{name: a, valueFrom: {resourceFieldRef: {resource: limits.cpu, divisor: "1e1.5"}}}]`},
-		{"integer beyond 64 bits", "spec.store.config", "{cellCapacity: 1e30}"},
-		{"integer beyond 32 bits", "spec.pd.config", "{limits: {leader: 99999999999}}"},
-		{"seconds beyond 64 bits", "spec.pd.tolerations", "[{operator: Exists, tolerationSeconds: 1e30}]"},
-		{"skew beyond 32 bits", "spec.pd.topologySpreadConstraints", "[{maxSkew: 99999999999, topologyKey: zone, whenUnsatisfiable: DoNotSchedule}]"},
-		{"user beyond 64 bits", "spec.pd.podSecurityContext", "{runAsUser: 1e30}"},
-		{"fraction as an integer", "spec.pd.tolerations", "[{operator: Exists, tolerationSeconds: 1.5}]"},
+		{name: "duration that is none", path: "spec.store.config", value: "{peerDownTime: soon}"},
+		{name: "duration without a unit", path: "spec.store.config", value: `{peerDownTime: "30"}`},
+		{name: "duration in days", path: "spec.pd.failover", value: "{period: 1d}"},
+		{name: "duration out of range", path: "spec.pd.config", value: "{maxStoreDownTime: 9999999999h}"},
+		{name: "odd exponent", path: "spec.pd.requests", value: `{cpu: "1e1.5"}`},
+		{name: "huge exponent", path: "spec.pd.requests", value: `{memory: "1e9999999999999"}`},
+		{
+			name: "odd exponent of a metric", path: "spec.proxy.autoscaling",
+			value: `{maxReplicas: 2, metrics: [{type: Resource, resource: {name: cpu, target: {type: Value, value: ` +
+				`"1e1.5"}}}]}`,
+		},
+		{
+			name: "odd exponent of a divisor", path: "spec.pd.env",
+			value: `[{name: a, valueFrom: {resourceFieldRef: {resource: limits.cpu, divisor: "1e1.5"}}}]`,
+		},
+		{name: "integer beyond 64 bits", path: "spec.store.config", value: "{cellCapacity: 1e30}"},
+		{name: "integer beyond 32 bits", path: "spec.pd.config", value: "{limits: {leader: 99999999999}}"},
+		{
+			name: "seconds beyond 64 bits", path: "spec.pd.tolerations",
+			value: "[{operator: Exists, tolerationSeconds: 1e30}]",
+		},
+		{
+			name: "skew beyond 32 bits", path: "spec.pd.topologySpreadConstraints",
+			value: "[{maxSkew: 99999999999, topologyKey: zone, whenUnsatisfiable: DoNotSchedule}]",
+		},
+		{name: "user beyond 64 bits", path: "spec.pd.podSecurityContext", value: "{runAsUser: 1e30}"},
+		{
+			name: "fraction as an integer", path: "spec.pd.tolerations",
+			value: "[{operator: Exists, tolerationSeconds: 1.5}]",
+		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

@@ -24,7 +24,9 @@ const largestDefinition = 256 << 10
 func TestDefinitionInstalls(t *testing.T) {
 	path, err := kube.DefinitionPath()
 	require.NoError(t, err)
-	for _, way := range [][]string{{"apply", "-f"}, {"apply", "--server-side", "--force-conflicts", "-f"}, {"replace", "-f"}} {
+	for _, way := range [][]string{
+		{"apply", "-f"}, {"apply", "--server-side", "--force-conflicts", "-f"}, {"replace", "-f"},
+	} {
 		t.Run(strings.Join(way[:len(way)-1], " "), func(t *testing.T) {
 			kubectl(t, nil, append(way, path)...)
 		})
@@ -54,14 +56,17 @@ func TestDefaultsAreStored(t *testing.T) {
 	assert.Equal(t, want.Object["spec"], stored.Object["spec"])
 
 	// Partially specified structs receive the remaining defaults.
-	stored = createCluster(t, ns, minimalManifest, set("metadata.name", "part"), set("spec.pd.config", "{}"), set("spec.store.config", "{}"),
-		set("spec.store.locationLabels", "{rack: example.com/rack}"), set("spec.services", "[{name: proxy}]"), set("spec.proxy.config", "{}"),
+	stored = createCluster(t, ns, minimalManifest, set("metadata.name", "part"), set("spec.pd.config", "{}"),
+		set("spec.store.config", "{}"),
+		set("spec.store.locationLabels", "{rack: example.com/rack}"), set("spec.services", "[{name: proxy}]"),
+		set("spec.proxy.config", "{}"),
 		set("spec.store.failover", "{}"))
 	spec := stored.Object["spec"].(map[string]any)
 	assert.Equal(t, map[string]any{"maxReplicas": int64(3), "logLevel": "info"}, spec["pd"].(map[string]any)["config"])
 	store := spec["store"].(map[string]any)
 	assert.Equal(t, map[string]any{"syncLog": true, "logLevel": "info"}, store["config"])
-	assert.Equal(t, map[string]any{"zone": "topology.kubernetes.io/zone", "rack": "example.com/rack"}, store["locationLabels"])
+	assert.Equal(t, map[string]any{"zone": "topology.kubernetes.io/zone", "rack": "example.com/rack"},
+		store["locationLabels"])
 	assert.Equal(t, map[string]any{"enabled": true}, store["failover"])
 	assert.Equal(t, map[string]any{"logLevel": "info"}, spec["proxy"].(map[string]any)["config"])
 	assert.Equal(t, []any{map[string]any{"name": "proxy", "type": "ClusterIP"}}, spec["services"])
@@ -112,7 +117,8 @@ func TestScaleSubresource(t *testing.T) {
 	combine(set("status", "{store: {replicas: 4, selector: a=b}}"))(t, live)
 	_, err = cellClusters(ns).UpdateStatus(t.Context(), live, metav1.UpdateOptions{})
 	require.NoError(t, err)
-	body, err := env.cells.DeepfabricV1alpha1().RESTClient().Get().Namespace(ns).Resource("cellclusters").Name("demo").SubResource("scale").DoRaw(t.Context())
+	body, err := env.cells.DeepfabricV1alpha1().RESTClient().Get().Namespace(ns).Resource("cellclusters").Name(
+		"demo").SubResource("scale").DoRaw(t.Context())
 	require.NoError(t, err)
 	var scale autoscalingv1.Scale
 	require.NoError(t, json.Unmarshal(body, &scale))
@@ -126,7 +132,8 @@ func TestStatusSubresource(t *testing.T) {
 	createCluster(t, ns, minimalManifest, set("status", "{phase: Normal}"))
 	live, err := cellClusters(ns).Get(t.Context(), "demo", metav1.GetOptions{})
 	require.NoError(t, err)
-	assert.Equal(t, map[string]any{"observedGeneration": int64(-1)}, live.Object["status"], "tools must not take a new cluster for ready")
+	assert.Equal(t, map[string]any{"observedGeneration": int64(-1)}, live.Object["status"],
+		"tools must not take a new cluster for ready")
 	combine(set("status", "{phase: Normal}"), set("spec.pd.image", "other"))(t, live)
 	live, err = cellClusters(ns).UpdateStatus(t.Context(), live, metav1.UpdateOptions{})
 	require.NoError(t, err)
@@ -138,7 +145,8 @@ func TestStatusSubresource(t *testing.T) {
 func TestPrinterColumns(t *testing.T) {
 	ns := newNamespace(t)
 	live := createCluster(t, ns, minimalManifest)
-	set("status", `{phase: Normal, message: all is well, conditions: [{type: Ready, status: "True", reason: AsExpected, message: "", lastTransitionTime: "2026-01-01T00:00:00Z"}],
+	set("status",
+		`{phase: Normal, message: all is well, conditions: [{type: Ready, status: "True", reason: AsExpected, message: "", lastTransitionTime: "2026-01-01T00:00:00Z"}],
 		pd: {summary: 3/3}, store: {summary: 2/3}, proxy: {summary: 1/2}}`)(t, live)
 	_, err := cellClusters(ns).UpdateStatus(t.Context(), live, metav1.UpdateOptions{})
 	require.NoError(t, err)
@@ -146,7 +154,10 @@ func TestPrinterColumns(t *testing.T) {
 	assert.Equal(t, []string{"Name", "Ready", "PD", "Store", "Proxy", "Phase", "Age", "Message"}, columns)
 	assert.NotEmpty(t, cells["Age"])
 	delete(cells, "Age")
-	assert.Equal(t, map[string]any{"Name": "demo", "Ready": "True", "PD": "3/3", "Store": "2/3", "Proxy": "1/2", "Phase": "Normal", "Message": "all is well"}, cells)
+	assert.Equal(t, map[string]any{
+		"Name": "demo", "Ready": "True", "PD": "3/3", "Store": "2/3", "Proxy": "1/2", "Phase": "Normal",
+		"Message": "all is well",
+	}, cells)
 	for _, name := range []string{"cc", "cellcluster", "all"} {
 		assert.Contains(t, kubectl(t, nil, "get", name, "--namespace="+ns), "all is well", name)
 	}

@@ -34,17 +34,20 @@ func TestDeletionProtection(t *testing.T) {
 
 	refused := remove("demo", metav1.DeleteOptions{})
 	require.ErrorContains(t, refused, "CellCluster "+ns+"/demo holds data")
-	assert.ErrorContains(t, cellClusters(ns).DeleteCollection(t.Context(), metav1.DeleteOptions{}, metav1.ListOptions{}), "holds data")
+	assert.ErrorContains(t,
+		cellClusters(ns).DeleteCollection(t.Context(), metav1.DeleteOptions{}, metav1.ListOptions{}), "holds data")
 
 	createCluster(t, ns, minimalManifest, set("metadata.name", "empty"))
 	assert.NoError(t, remove("empty", metav1.DeleteOptions{}), "a cluster without data needs no annotation")
 
 	suspended := createCluster(t, ns, minimalManifest, set("metadata.name", "suspended"), set("spec.suspend", "true"))
-	assert.NoError(t, remove("suspended", metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}}), "the cluster has never run")
+	assert.NoError(t, remove("suspended", metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}}),
+		"the cluster has never run")
 	set("status.store.storage", "1Gi")(t, suspended)
 	_, err := cellClusters(ns).UpdateStatus(t.Context(), suspended, metav1.UpdateOptions{})
 	require.NoError(t, err)
-	assert.ErrorContains(t, remove("suspended", metav1.DeleteOptions{}), "holds data", "the cluster has the volumes of an earlier cluster")
+	assert.ErrorContains(t, remove("suspended", metav1.DeleteOptions{}), "holds data",
+		"the cluster has the volumes of an earlier cluster")
 
 	editCluster(t, ns, "demo", set("metadata.annotations", `{`+naming.AnnotationAllowDeletion+`: "false"}`))
 	assert.Error(t, remove("demo", metav1.DeleteOptions{}))
@@ -65,7 +68,9 @@ func TestDeletionOfNamespaceWithProtectedCluster(t *testing.T) {
 	protectClusters(t, ns)
 	createBootstrappedCluster(t, ns, "demo")
 	waitUntil(t, func() bool {
-		return apierrors.IsForbidden(cellClusters(ns).Delete(context.Background(), "demo", metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}}))
+		return apierrors.IsForbidden(cellClusters(ns).Delete(context.Background(), "demo", metav1.DeleteOptions{
+			DryRun: []string{metav1.DryRunAll},
+		}))
 	}, sentence("the API server applies the policy"))
 	require.NoError(t, env.kube.CoreV1().Namespaces().Delete(t.Context(), ns, metav1.DeleteOptions{}))
 	waitUntil(t, func() bool {

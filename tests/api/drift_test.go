@@ -32,11 +32,18 @@ var drifts = map[string][]string{
 	"Deployment": {
 		`{"spec":{"template":{"spec":{"containers":[{"name":"proxy","image":"other"}]}}}}`,
 	},
-	"Service":                 {`{"spec":{"selector":{"app.kubernetes.io/instance":"other"}}}`, `[{"op":"replace","path":"/spec/ports/0/targetPort","value":1}]`},
-	"ConfigMap":               {`{"data":{"pd":"nonsense"}}`, `{"data":null}`},
-	"PodDisruptionBudget":     {`{"spec":{"maxUnavailable":"100%","minAvailable":null}}`, `{"spec":{"minAvailable":1,"maxUnavailable":null}}`},
+	"Service": {
+		`{"spec":{"selector":{"app.kubernetes.io/instance":"other"}}}`,
+		`[{"op":"replace","path":"/spec/ports/0/targetPort","value":1}]`,
+	},
+	"ConfigMap": {`{"data":{"pd":"nonsense"}}`, `{"data":null}`},
+	"PodDisruptionBudget": {
+		`{"spec":{"maxUnavailable":"100%","minAvailable":null}}`, `{"spec":{"minAvailable":1,"maxUnavailable":null}}`,
+	},
 	"HorizontalPodAutoscaler": {`{"spec":{"maxReplicas":50}}`},
-	"NetworkPolicy":           {`[{"op":"add","path":"/spec/ingress/0/from/-","value":{"namespaceSelector":{}}}]`, `{"spec":{"ingress":[{}]}}`},
+	"NetworkPolicy": {
+		`[{"op":"add","path":"/spec/ingress/0/from/-","value":{"namespaceSelector":{}}}]`, `{"spec":{"ingress":[{}]}}`,
+	},
 }
 
 // commonDrifts are applied to objects of every kind.
@@ -67,9 +74,11 @@ func TestDriftIsReverted(t *testing.T) {
 			patches = slices.DeleteFunc(patches, func(p string) bool { return strings.Contains(p, "component") })
 		}
 		for _, patch := range patches {
-			patched, err := resourceClient(x.kind, ns).Patch(t.Context(), x.GetName(), patchType(patch), []byte(patch), metav1.PatchOptions{FieldManager: "somebody"})
+			patched, err := resourceClient(x.kind, ns).Patch(t.Context(), x.GetName(), patchType(patch), []byte(patch),
+				metav1.PatchOptions{FieldManager: "somebody"})
 			require.NoError(t, err, "%s %s: %s", x.kind, x.GetName(), patch)
-			require.NotEqual(t, comparableFields(&x.Unstructured, false), comparableFields(patched, false), "%s %s: %s changes nothing", x.kind, x.GetName(), patch)
+			require.NotEqual(t, comparableFields(&x.Unstructured, false), comparableFields(patched, false),
+				"%s %s: %s changes nothing", x.kind, x.GetName(), patch)
 			awaitRestored(t, x, false, "after "+patch)
 		}
 	}
@@ -112,12 +121,16 @@ func comparableFields(o *unstructured.Unstructured, recreated bool) map[string]a
 	c := o.DeepCopy()
 	if recreated {
 		for _, field := range []string{"clusterIP", "clusterIPs"} {
-			if ip, _, _ := unstructured.NestedString(c.Object, "spec", "clusterIP"); ip != "None" || field != "clusterIP" {
+			ip, _, _ := unstructured.NestedString(c.Object, "spec", "clusterIP")
+			if ip != "None" || field != "clusterIP" {
 				unstructured.RemoveNestedField(c.Object, "spec", field)
 			}
 		}
 	}
-	out := map[string]any{"labels": c.GetLabels(), "owners": c.GetOwnerReferences(), "hash": c.GetAnnotations()["cell.deepfabric.com/applied-hash"]}
+	out := map[string]any{
+		"labels": c.GetLabels(), "owners": c.GetOwnerReferences(),
+		"hash": c.GetAnnotations()["cell.deepfabric.com/applied-hash"],
+	}
 	for _, field := range []string{"spec", "data"} {
 		out[field] = c.Object[field]
 	}
@@ -135,11 +148,13 @@ func TestForeignAdditionsStay(t *testing.T) {
 	before := o.Counts()
 	for _, x := range objects {
 		_, err := resourceClient(x.kind, ns).Patch(t.Context(), x.GetName(), types.MergePatchType,
-			[]byte(`{"metadata":{"labels":{"team":"data"},"annotations":{"note":"kept"},"finalizers":["example.com/kept"]}}`), metav1.PatchOptions{FieldManager: "somebody"})
+			[]byte(`{"metadata":{"labels":{"team":"data"},"annotations":{"note":"kept"},`+
+				`"finalizers":["example.com/kept"]}}`), metav1.PatchOptions{FieldManager: "somebody"})
 		require.NoError(t, err)
 		if x.kind == "Service" {
 			_, err := resourceClient(x.kind, ns).Patch(t.Context(), x.GetName(), types.JSONPatchType,
-				[]byte(`[{"op":"add","path":"/spec/ports/-","value":{"name":"extra","port":7777}}]`), metav1.PatchOptions{FieldManager: "somebody"})
+				[]byte(`[{"op":"add","path":"/spec/ports/-","value":{"name":"extra","port":7777}}]`),
+				metav1.PatchOptions{FieldManager: "somebody"})
 			require.NoError(t, err)
 		}
 	}
@@ -150,7 +165,8 @@ func TestForeignAdditionsStay(t *testing.T) {
 	for _, x := range ownedObjects(t, ns, "c0") {
 		assert.Equal(t, "data", x.GetLabels()["team"], "%s %s", x.kind, x.GetName())
 		assert.Equal(t, "kept", x.GetAnnotations()["note"], "%s %s", x.kind, x.GetName())
-		_, err := resourceClient(x.kind, ns).Patch(t.Context(), x.GetName(), types.MergePatchType, []byte(`{"metadata":{"finalizers":null}}`), metav1.PatchOptions{})
+		_, err := resourceClient(x.kind, ns).Patch(t.Context(), x.GetName(), types.MergePatchType,
+			[]byte(`{"metadata":{"finalizers":null}}`), metav1.PatchOptions{})
 		require.NoError(t, err)
 	}
 }

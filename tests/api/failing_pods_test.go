@@ -49,7 +49,8 @@ func TestFailingProxiesAreReported(t *testing.T) {
 	ns := newNamespace(t)
 	startOperator(t, ns)
 	createCluster(t, ns, minimalManifest, set("spec.proxy.image", "missing/proxy:1"))
-	awaitMessageLike(t, ns, "demo", `^pod demo-proxy-\w+-\w+, container proxy: ImagePullBackOff: Back-off pulling image "missing/proxy:1"$`)
+	awaitMessageLike(t, ns, "demo",
+		`^pod demo-proxy-\w+-\w+, container proxy: ImagePullBackOff: Back-off pulling image "missing/proxy:1"$`)
 	editCluster(t, ns, "demo", set("spec.proxy.image", "proxy:1"))
 	awaitReady(t, ns, "demo")
 }
@@ -66,7 +67,8 @@ func TestMissingStorageClass(t *testing.T) {
 			awaitMessage(t, ns, "demo", `spec.`+component+`.storageClassName: StorageClass "`+class+
 				`" does not exist; create it, or recreate the cluster, which is still empty, with another class`)
 			_, err := env.kube.StorageV1().StorageClasses().Create(t.Context(),
-				&storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: class}, Provisioner: "example.com/none"}, metav1.CreateOptions{})
+				&storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: class}, Provisioner: "example.com/none"},
+				metav1.CreateOptions{})
 			require.NoError(t, err)
 			awaitReady(t, ns, "demo")
 		})

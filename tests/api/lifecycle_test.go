@@ -40,7 +40,8 @@ func TestPaused(t *testing.T) {
 	before := o.Counts()
 	syncs := o.syncs.Load()
 	require.NoError(t, resourceClient("Service", ns).Delete(t.Context(), "c0-proxy", metav1.DeleteOptions{}))
-	_, err := resourceClient("Deployment", ns).Patch(t.Context(), "c0-proxy", types.MergePatchType, []byte(`{"spec":{"replicas":1}}`), metav1.PatchOptions{})
+	_, err := resourceClient("Deployment", ns).Patch(t.Context(), "c0-proxy", types.MergePatchType,
+		[]byte(`{"spec":{"replicas":1}}`), metav1.PatchOptions{})
 	require.NoError(t, err)
 	editCluster(t, ns, "c0", set("spec.proxy.image", "proxy:2"))
 	waitUntil(t, func() bool { return o.syncs.Load() > syncs }, sentence("the cluster is synced"))
@@ -50,7 +51,8 @@ func TestPaused(t *testing.T) {
 			strings.Contains(p.Message, fmt.Sprintf("does not apply the spec of generation %d", c.Generation))
 	})
 	now := meta.FindStatusCondition(c.Status.Conditions, v1alpha1.ConditionReady)
-	assert.Equal(t, ready.ObservedGeneration, now.ObservedGeneration, "Ready tells of the spec that was carried out last")
+	assert.Equal(t, ready.ObservedGeneration, now.ObservedGeneration,
+		"Ready tells of the spec that was carried out last")
 	assert.Equal(t, ready.ObservedGeneration, c.Status.ObservedGeneration)
 	assert.Less(t, ready.ObservedGeneration, c.Generation, "and says so")
 	o.awaitQuiet(t)
@@ -74,7 +76,9 @@ func TestCreatedPaused(t *testing.T) {
 	ns := newNamespace(t)
 	o := startOperator(t, ns)
 	createCluster(t, ns, minimalManifest, set("spec.paused", "true"))
-	awaitCluster(t, ns, "demo", "is paused", func(c *v1alpha1.CellCluster) bool { return c.Status.Phase == v1alpha1.PhasePaused })
+	awaitCluster(t, ns, "demo", "is paused", func(c *v1alpha1.CellCluster) bool {
+		return c.Status.Phase == v1alpha1.PhasePaused
+	})
 	o.awaitQuiet(t)
 	assert.Empty(t, ownedObjects(t, ns, "demo"))
 	editCluster(t, ns, "demo", set("spec.paused", "false"))
@@ -97,10 +101,12 @@ func TestDeletionKeepsClaims(t *testing.T) {
 	assert.Len(t, claims, 6)
 	before := o.Counts()
 	require.NoError(t, cellClusters(ns).Delete(t.Context(), "c0", metav1.DeleteOptions{}))
-	waitUntil(t, func() bool { return len(ownedObjects(t, ns, "c0")) == 0 && countPods(ns, "c0") == 0 }, sentence("nothing is left of the deleted cluster"))
+	waitUntil(t, func() bool { return len(ownedObjects(t, ns, "c0")) == 0 && countPods(ns, "c0") == 0 },
+		sentence("nothing is left of the deleted cluster"))
 	o.awaitQuiet(t)
 	assert.Equal(t, claims, claimUIDs(t, ns, "c0"))
-	assert.LessOrEqual(t, kube.SumCounts(countsSince(o.Counts(), before), nil), 1, "requests: %s", kube.FormatCounts(countsSince(o.Counts(), before)))
+	assert.LessOrEqual(t, kube.SumCounts(countsSince(o.Counts(), before), nil), 1, "requests: %s",
+		kube.FormatCounts(countsSince(o.Counts(), before)))
 	assert.Zero(t, o.failures.Load())
 
 	// The claims still hold the data, and a new cluster of the same name takes them over.
@@ -145,7 +151,9 @@ func TestDeletedInForeground(t *testing.T) {
 // claimUIDs returns the UIDs of a cluster's claims by name.
 func claimUIDs(t *testing.T, ns, cluster string) map[string]types.UID {
 	t.Helper()
-	list, err := env.kube.CoreV1().PersistentVolumeClaims(ns).List(t.Context(), metav1.ListOptions{LabelSelector: naming.LabelInstance + "=" + cluster})
+	list, err := env.kube.CoreV1().PersistentVolumeClaims(ns).List(t.Context(), metav1.ListOptions{
+		LabelSelector: naming.LabelInstance + "=" + cluster,
+	})
 	require.NoError(t, err)
 	out := map[string]types.UID{}
 	for _, c := range list.Items {
@@ -157,7 +165,9 @@ func claimUIDs(t *testing.T, ns, cluster string) map[string]types.UID {
 }
 
 func countPods(ns, cluster string) int {
-	list, err := env.kube.CoreV1().Pods(ns).List(context.Background(), metav1.ListOptions{LabelSelector: naming.LabelInstance + "=" + cluster})
+	list, err := env.kube.CoreV1().Pods(ns).List(context.Background(), metav1.ListOptions{
+		LabelSelector: naming.LabelInstance + "=" + cluster,
+	})
 	if err != nil {
 		return -1
 	}

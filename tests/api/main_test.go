@@ -82,7 +82,9 @@ func setUp(run func() int) (code int, err error) {
 		return 1, err
 	}
 	playing, end := context.WithCancel(ctx)
-	if env.nodes, err = simnodes.New(playing, env.config, 3, func(err error) { fmt.Fprintln(os.Stderr, err) }); err != nil {
+	if env.nodes, err = simnodes.New(playing, env.config, 3, func(err error) {
+		fmt.Fprintln(os.Stderr, err)
+	}); err != nil {
 		end()
 		return 1, err
 	}
@@ -116,7 +118,8 @@ func (discard) Write(p []byte) (int, error) { return len(p), nil }
 // newNamespace creates a namespace for a test.
 func newNamespace(t *testing.T) string {
 	t.Helper()
-	ns, err := env.kube.CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "test-"}}, metav1.CreateOptions{})
+	ns, err := env.kube.CoreV1().Namespaces().Create(t.Context(),
+		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "test-"}}, metav1.CreateOptions{})
 	require.NoError(t, err)
 	return ns.Name
 }

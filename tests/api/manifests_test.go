@@ -94,7 +94,9 @@ func createCluster(t *testing.T, ns, text string, edits ...edit) *unstructured.U
 	t.Helper()
 	o := parseManifest(t, text)
 	combine(edits...)(t, o)
-	live, err := cellClusters(ns).Create(t.Context(), o, metav1.CreateOptions{FieldValidation: metav1.FieldValidationStrict})
+	live, err := cellClusters(ns).Create(t.Context(), o, metav1.CreateOptions{
+		FieldValidation: metav1.FieldValidationStrict,
+	})
 	require.NoError(t, err)
 	return live
 }

@@ -117,7 +117,9 @@ func getCluster(t *testing.T, ns, name string) *v1alpha1.CellCluster {
 }
 
 // awaitCluster waits until the condition holds for a cluster, and returns the cluster.
-func awaitCluster(t *testing.T, ns, name string, what string, condition func(*v1alpha1.CellCluster) bool) *v1alpha1.CellCluster {
+func awaitCluster(
+	t *testing.T, ns, name string, what string, condition func(*v1alpha1.CellCluster) bool,
+) *v1alpha1.CellCluster {
 	t.Helper()
 	var c *v1alpha1.CellCluster
 	waitUntil(t, func() bool {
@@ -151,7 +153,8 @@ func toJSON(v any) string {
 
 // isReady reports whether a cluster is ready with its latest spec.
 func isReady(c *v1alpha1.CellCluster) bool {
-	return c.Status.ObservedGeneration == c.Generation && meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha1.ConditionReady)
+	return c.Status.ObservedGeneration == c.Generation &&
+		meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha1.ConditionReady)
 }
 
 func awaitReady(t *testing.T, ns, name string) *v1alpha1.CellCluster {
@@ -162,7 +165,9 @@ func awaitReady(t *testing.T, ns, name string) *v1alpha1.CellCluster {
 // awaitMessage waits for a status message, and checks that kubectl get prints it.
 func awaitMessage(t *testing.T, ns, name, message string) *v1alpha1.CellCluster {
 	t.Helper()
-	c := awaitCluster(t, ns, name, "says: "+message, func(c *v1alpha1.CellCluster) bool { return c.Status.Message == message })
+	c := awaitCluster(t, ns, name, "says: "+message, func(c *v1alpha1.CellCluster) bool {
+		return c.Status.Message == message
+	})
 	_, cells := printedCluster(t, ns, name)
 	assert.Equal(t, message, cells["Message"])
 	return c
@@ -172,7 +177,9 @@ func awaitMessage(t *testing.T, ns, name, message string) *v1alpha1.CellCluster 
 func awaitMessageLike(t *testing.T, ns, name, pattern string) {
 	t.Helper()
 	like := regexp.MustCompile(pattern)
-	awaitCluster(t, ns, name, "says something like "+pattern, func(c *v1alpha1.CellCluster) bool { return like.MatchString(c.Status.Message) })
+	awaitCluster(t, ns, name, "says something like "+pattern, func(c *v1alpha1.CellCluster) bool {
+		return like.MatchString(c.Status.Message)
+	})
 }
 
 // awaitQuiet waits until the operator has made no request other than watches for a while.

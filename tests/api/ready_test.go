@@ -38,7 +38,9 @@ func TestCreationToReady(t *testing.T) {
 	assert.Len(t, c.Status.Store.Stores, 3)
 	_, cells := printedCluster(t, ns, "demo")
 	delete(cells, "Age")
-	assert.Equal(t, map[string]any{"Name": "demo", "Ready": "True", "PD": "3/3", "Store": "3/3", "Proxy": "2/2", "Phase": "Normal", "Message": nil}, cells)
+	assert.Equal(t, map[string]any{
+		"Name": "demo", "Ready": "True", "PD": "3/3", "Store": "3/3", "Proxy": "2/2", "Phase": "Normal", "Message": nil,
+	}, cells)
 
 	zones := map[string]bool{}
 	for _, s := range c.Status.Store.Stores {
@@ -50,10 +52,12 @@ func TestCreationToReady(t *testing.T) {
 	t.Logf("requests: %s", kube.FormatCounts(counts))
 	isEvent := func(r kube.Request) bool { return r.Resource == "events" }
 	isStatus := func(r kube.Request) bool { return r.Resource == "cellclusters/status" }
-	assert.LessOrEqual(t, kube.SumCounts(atReady, nil), 35, "requests from creation to Ready: %s", kube.FormatCounts(atReady))
+	assert.LessOrEqual(t, kube.SumCounts(atReady, nil), 35, "requests from creation to Ready: %s",
+		kube.FormatCounts(atReady))
 	assert.LessOrEqual(t, kube.SumCounts(counts, isEvent), 6, "events")
 	assert.LessOrEqual(t, kube.SumCounts(counts, isStatus), 5, "writes of the status")
-	assert.Zero(t, kube.SumCounts(counts, func(r kube.Request) bool { return r.Verb == "get" || r.Verb == "list" }), "reads")
+	assert.Zero(t, kube.SumCounts(counts, func(r kube.Request) bool { return r.Verb == "get" || r.Verb == "list" }),
+		"reads")
 	assert.Zero(t, o.failures.Load(), "syncs that failed")
 }
 
@@ -84,7 +88,8 @@ func touchNodes(t *testing.T, value string) {
 	t.Helper()
 	for _, node := range []string{"node-1", "node-2", "node-3"} {
 		body := fmt.Sprintf(`{"metadata":{"labels":{"touched":%q}}}`, value)
-		_, err := env.kube.CoreV1().Nodes().Patch(t.Context(), node, types.MergePatchType, []byte(body), metav1.PatchOptions{})
+		_, err := env.kube.CoreV1().Nodes().Patch(t.Context(), node, types.MergePatchType, []byte(body),
+			metav1.PatchOptions{})
 		require.NoError(t, err)
 	}
 }
@@ -103,7 +108,8 @@ func TestIdleSyncMakesNoRequest(t *testing.T) {
 		time.Sleep(5 * time.Millisecond) // simultaneous events would cause a single sync
 	}
 	counts := countsSince(o.Counts(), requests)
-	assert.Zero(t, kube.SumCounts(counts, func(r kube.Request) bool { return r.Verb != "watch" }), "%d syncs made requests: %s", o.syncs.Load()-syncs, kube.FormatCounts(counts))
+	assert.Zero(t, kube.SumCounts(counts, func(r kube.Request) bool { return r.Verb != "watch" }),
+		"%d syncs made requests: %s", o.syncs.Load()-syncs, kube.FormatCounts(counts))
 	assert.Zero(t, o.failures.Load())
 }
 
@@ -155,7 +161,8 @@ func TestTwoClustersInOneNamespace(t *testing.T) {
 	editCluster(t, ns, "c1", set("spec.proxy.replicas", "3"), set("spec.proxy.image", "proxy:2"))
 	awaitReady(t, ns, "c1")
 	require.NoError(t, cellClusters(ns).Delete(t.Context(), "c1", metav1.DeleteOptions{}))
-	waitUntil(t, func() bool { return len(ownedObjects(t, ns, "c1")) == 0 }, sentence("nothing is left of the deleted cluster"))
+	waitUntil(t, func() bool { return len(ownedObjects(t, ns, "c1")) == 0 },
+		sentence("nothing is left of the deleted cluster"))
 	assert.Equal(t, before, objects("c0"))
 	pods, err := env.kube.CoreV1().Pods(ns).List(t.Context(), metav1.ListOptions{})
 	require.NoError(t, err)

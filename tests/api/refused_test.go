@@ -22,48 +22,155 @@ type refusal struct {
 }
 
 var refusedManifests = []refusal{
-	{"no pd", unset("spec.pd"), "spec.pd", "Required value"},
-	{"no image", unset("spec.pd.image"), "spec.pd.image", "Required value"},
-	{"empty image", set("spec.store.image", `""`), "spec.store.image", "set it to the image that holds the component's program"},
-	{"image is a number", set("spec.proxy.image", "5"), "spec.proxy.image", "must be of type string"},
-	{"no replicas", unset("spec.pd.replicas"), "spec.pd.replicas", "Required value"},
-	{"0 PDs", set("spec.pd.replicas", "0"), "spec.pd.replicas", "greater than or equal to 1"},
-	{"10 PDs", set("spec.pd.replicas", "10"), "spec.pd.replicas", "less than or equal to 9"},
-	{"-1 proxies", set("spec.proxy.replicas", "-1"), "spec.proxy.replicas", "greater than or equal to 0"},
-	{"fewer stores than replicas", set("spec.store.replicas", "2"), "spec.store.replicas", "raise spec.store.replicas or lower spec.pd.config.maxReplicas"},
-	{"more replicas than stores", set("spec.pd.config", "{maxReplicas: 5}"), "spec.store.replicas", "raise spec.store.replicas or lower spec.pd.config.maxReplicas"},
-	{"0 replicas", set("spec.pd.config", "{maxReplicas: 0}"), "spec.pd.config.maxReplicas", "greater than or equal to 1"},
-	{"bad CPU", set("spec.pd.requests", "{cpu: lots}"), "spec.pd.requests.cpu", "lots"},
-	{"bad memory", set("spec.store.limits", "{memory: 2 GB}"), "spec.store.limits.memory", "2 GB"},
-	{"bad storage", set("spec.store.requests", "{storage: 10Gb}"), "spec.store.requests.storage", "10Gb"},
-	{"unknown service type", set("spec.services", "[{name: proxy, type: Public}]"), "spec.services[0].type", `supported values: "ClusterIP", "NodePort", "LoadBalancer"`},
-	{"unknown service", set("spec.services", "[{name: redis}]"), "spec.services[0].name", `supported values: "pd", "store", "proxy"`},
-	{"unknown type of a component's service", set("spec.proxy.service", "{type: ExternalName}"), "spec.proxy.service.type", "supported values"},
-	{"service twice", set("spec.services", "[{name: pd}, {name: proxy}, {name: pd}]"), "spec.services", "keep one entry for each of pd, store and proxy"},
-	{"long name", set("metadata.name", strings.Repeat("a", 41)), "metadata.name", "choose a shorter or simpler name"},
-	{"capitals", set("metadata.name", "Demo"), "metadata.name", "lowercase"},
-	{"leading digit", set("metadata.name", "1demo"), "metadata.name", "begins with a letter"},
-	{"dots", set("metadata.name", "demo.prod"), "metadata.name", "must be a DNS label"},
-	{"3 workers", set("spec.proxy.config", "{workerCount: 3}"), "spec.proxy.config.workerCount", `supported values: "1", "2", "4", "8", "16"`},
-	{"min above max", set("spec.proxy.autoscaling", "{minReplicas: 3, maxReplicas: 2}"), "spec.proxy.autoscaling", "lower minReplicas or raise maxReplicas"},
-	{"autoscaling without a maximum", set("spec.proxy.autoscaling", "{}"), "spec.proxy.autoscaling.maxReplicas", "Required value"},
-	{"TLS without a gateway", combine(set("spec.proxy.gateway", "{enabled: false}"), set("spec.proxy.tls", "{secretName: a}")), "spec.proxy", "set it to true, or omit tls and auth"},
-	{"passwords without a gateway", combine(set("spec.proxy.gateway", "{enabled: false}"), set("spec.proxy.auth", "{secretName: a}")), "spec.proxy", "set it to true, or omit tls and auth"},
-	{"a gateway without passwords", set("spec.proxy.gateway", "{extraArgs: [--users=]}"), "spec.proxy.gateway.extraArgs", "leave those flags to the operator"},
-	{"unknown reclaim policy", set("spec.pvReclaimPolicy", "Keep"), "spec.pvReclaimPolicy", `supported values: "Retain", "Delete", "Recycle"`},
-	{"unknown log level", set("spec.store.config", "{logLevel: loud}"), "spec.store.config.logLevel", "supported values"},
-	{"a command that ends stores", set("spec.proxy.config", "{supportCMDs: [get, del]}"), "spec.proxy.config.supportCMDs", "would crash the store that receives it"},
-	{"a command in capitals", set("spec.proxy.config", "{supportCMDs: [GET]}"), "spec.proxy.config.supportCMDs", "all in lower case"},
-	{"no leader transfers", set("spec.pd.config", "{limits: {leader: 0}}"), "spec.pd.config.limits.leader", "greater than or equal to 1"},
-	{"bad duration", set("spec.pd.config", "{leaderLease: soon}"), "spec.pd.config.leaderLease", "soon"},
-	{"negative duration", set("spec.pd.config", "{leaderLease: -5s}"), "spec.pd.config.leaderLease", "above 0"},
-	{"zero heartbeat", set("spec.store.config", "{storeHeartbeatInterval: 0s}"), "spec.store.config.storeHeartbeatInterval", "above 0"},
-	{"negative storage", set("spec.store.requests", "{storage: -1Gi}"), "spec.store.requests.storage", "above 0"},
-	{"node port out of range", set("spec.proxy.service", "{type: NodePort, nodePort: 70000}"), "spec.proxy.service.nodePort", "less than or equal to 65535"},
-	{"unknown pull policy", set("spec.pd.imagePullPolicy", "Sometimes"), "spec.pd.imagePullPolicy", "supported values"},
-	{"several engines", set("spec.store.extraArgs", "[-limit-nemo-instance=4]"), "spec.store.extraArgs", "loses data when a cell splits"},
-	{"data outside of the volume", set("spec.pd.extraArgs", "[--data, /tmp]"), "spec.pd.extraArgs", "leave those flags to the operator"},
-	{"no time to stop", set("spec.pd.terminationGracePeriodSeconds", "0"), "spec.pd.terminationGracePeriodSeconds", "greater than or equal to 1"},
+	{name: "no pd", edit: unset("spec.pd"), field: "spec.pd", reason: "Required value"},
+	{name: "no image", edit: unset("spec.pd.image"), field: "spec.pd.image", reason: "Required value"},
+	{
+		name: "empty image", edit: set("spec.store.image", `""`), field: "spec.store.image",
+		reason: "set it to the image that holds the component's program",
+	},
+	{
+		name: "image is a number", edit: set("spec.proxy.image", "5"), field: "spec.proxy.image",
+		reason: "must be of type string",
+	},
+	{name: "no replicas", edit: unset("spec.pd.replicas"), field: "spec.pd.replicas", reason: "Required value"},
+	{
+		name: "0 PDs", edit: set("spec.pd.replicas", "0"), field: "spec.pd.replicas",
+		reason: "greater than or equal to 1",
+	},
+	{name: "10 PDs", edit: set("spec.pd.replicas", "10"), field: "spec.pd.replicas", reason: "less than or equal to 9"},
+	{
+		name: "-1 proxies", edit: set("spec.proxy.replicas", "-1"), field: "spec.proxy.replicas",
+		reason: "greater than or equal to 0",
+	},
+	{
+		name: "fewer stores than replicas", edit: set("spec.store.replicas", "2"), field: "spec.store.replicas",
+		reason: "raise spec.store.replicas or lower spec.pd.config.maxReplicas",
+	},
+	{
+		name: "more replicas than stores", edit: set("spec.pd.config", "{maxReplicas: 5}"),
+		field: "spec.store.replicas", reason: "raise spec.store.replicas or lower spec.pd.config.maxReplicas",
+	},
+	{
+		name: "0 replicas", edit: set("spec.pd.config", "{maxReplicas: 0}"), field: "spec.pd.config.maxReplicas",
+		reason: "greater than or equal to 1",
+	},
+	{name: "bad CPU", edit: set("spec.pd.requests", "{cpu: lots}"), field: "spec.pd.requests.cpu", reason: "lots"},
+	{
+		name: "bad memory", edit: set("spec.store.limits", "{memory: 2 GB}"), field: "spec.store.limits.memory",
+		reason: "2 GB",
+	},
+	{
+		name: "bad storage", edit: set("spec.store.requests", "{storage: 10Gb}"), field: "spec.store.requests.storage",
+		reason: "10Gb",
+	},
+	{
+		name: "unknown service type", edit: set("spec.services", "[{name: proxy, type: Public}]"),
+		field: "spec.services[0].type", reason: `supported values: "ClusterIP", "NodePort", "LoadBalancer"`,
+	},
+	{
+		name: "unknown service", edit: set("spec.services", "[{name: redis}]"), field: "spec.services[0].name",
+		reason: `supported values: "pd", "store", "proxy"`,
+	},
+	{
+		name: "unknown type of a component's service", edit: set("spec.proxy.service", "{type: ExternalName}"),
+		field: "spec.proxy.service.type", reason: "supported values",
+	},
+	{
+		name: "service twice", edit: set("spec.services", "[{name: pd}, {name: proxy}, {name: pd}]"),
+		field: "spec.services", reason: "keep one entry for each of pd, store and proxy",
+	},
+	{
+		name: "long name", edit: set("metadata.name", strings.Repeat("a", 41)), field: "metadata.name",
+		reason: "choose a shorter or simpler name",
+	},
+	{name: "capitals", edit: set("metadata.name", "Demo"), field: "metadata.name", reason: "lowercase"},
+	{
+		name: "leading digit", edit: set("metadata.name", "1demo"), field: "metadata.name",
+		reason: "begins with a letter",
+	},
+	{name: "dots", edit: set("metadata.name", "demo.prod"), field: "metadata.name", reason: "must be a DNS label"},
+	{
+		name: "3 workers", edit: set("spec.proxy.config", "{workerCount: 3}"), field: "spec.proxy.config.workerCount",
+		reason: `supported values: "1", "2", "4", "8", "16"`,
+	},
+	{
+		name: "min above max", edit: set("spec.proxy.autoscaling", "{minReplicas: 3, maxReplicas: 2}"),
+		field: "spec.proxy.autoscaling", reason: "lower minReplicas or raise maxReplicas",
+	},
+	{
+		name: "autoscaling without a maximum", edit: set("spec.proxy.autoscaling", "{}"),
+		field: "spec.proxy.autoscaling.maxReplicas", reason: "Required value",
+	},
+	{
+		name:  "TLS without a gateway",
+		edit:  combine(set("spec.proxy.gateway", "{enabled: false}"), set("spec.proxy.tls", "{secretName: a}")),
+		field: "spec.proxy", reason: "set it to true, or omit tls and auth",
+	},
+	{
+		name:  "passwords without a gateway",
+		edit:  combine(set("spec.proxy.gateway", "{enabled: false}"), set("spec.proxy.auth", "{secretName: a}")),
+		field: "spec.proxy", reason: "set it to true, or omit tls and auth",
+	},
+	{
+		name: "a gateway without passwords", edit: set("spec.proxy.gateway", "{extraArgs: [--users=]}"),
+		field: "spec.proxy.gateway.extraArgs", reason: "leave those flags to the operator",
+	},
+	{
+		name: "unknown reclaim policy", edit: set("spec.pvReclaimPolicy", "Keep"), field: "spec.pvReclaimPolicy",
+		reason: `supported values: "Retain", "Delete", "Recycle"`,
+	},
+	{
+		name: "unknown log level", edit: set("spec.store.config", "{logLevel: loud}"),
+		field: "spec.store.config.logLevel", reason: "supported values",
+	},
+	{
+		name: "a command that ends stores", edit: set("spec.proxy.config", "{supportCMDs: [get, del]}"),
+		field: "spec.proxy.config.supportCMDs", reason: "would crash the store that receives it",
+	},
+	{
+		name: "a command in capitals", edit: set("spec.proxy.config", "{supportCMDs: [GET]}"),
+		field: "spec.proxy.config.supportCMDs", reason: "all in lower case",
+	},
+	{
+		name: "no leader transfers", edit: set("spec.pd.config", "{limits: {leader: 0}}"),
+		field: "spec.pd.config.limits.leader", reason: "greater than or equal to 1",
+	},
+	{
+		name: "bad duration", edit: set("spec.pd.config", "{leaderLease: soon}"), field: "spec.pd.config.leaderLease",
+		reason: "soon",
+	},
+	{
+		name: "negative duration", edit: set("spec.pd.config", "{leaderLease: -5s}"),
+		field: "spec.pd.config.leaderLease", reason: "above 0",
+	},
+	{
+		name: "zero heartbeat", edit: set("spec.store.config", "{storeHeartbeatInterval: 0s}"),
+		field: "spec.store.config.storeHeartbeatInterval", reason: "above 0",
+	},
+	{
+		name: "negative storage", edit: set("spec.store.requests", "{storage: -1Gi}"),
+		field: "spec.store.requests.storage", reason: "above 0",
+	},
+	{
+		name: "node port out of range", edit: set("spec.proxy.service", "{type: NodePort, nodePort: 70000}"),
+		field: "spec.proxy.service.nodePort", reason: "less than or equal to 65535",
+	},
+	{
+		name: "unknown pull policy", edit: set("spec.pd.imagePullPolicy", "Sometimes"),
+		field: "spec.pd.imagePullPolicy", reason: "supported values",
+	},
+	{
+		name: "several engines", edit: set("spec.store.extraArgs", "[-limit-nemo-instance=4]"),
+		field: "spec.store.extraArgs", reason: "loses data when a cell splits",
+	},
+	{
+		name: "data outside of the volume", edit: set("spec.pd.extraArgs", "[--data, /tmp]"),
+		field: "spec.pd.extraArgs", reason: "leave those flags to the operator",
+	},
+	{
+		name: "no time to stop", edit: set("spec.pd.terminationGracePeriodSeconds", "0"),
+		field: "spec.pd.terminationGracePeriodSeconds", reason: "greater than or equal to 1",
+	},
 }
 
 func TestRefusedManifests(t *testing.T) {
@@ -90,18 +197,41 @@ func TestUnknownFieldsAreNamed(t *testing.T) {
 	ns := newNamespace(t)
 	o := parseManifest(t, minimalManifest)
 	set("spec.pd.replica", "3")(t, o)
-	_, err := cellClusters(ns).Create(t.Context(), o, metav1.CreateOptions{FieldValidation: metav1.FieldValidationStrict})
+	_, err := cellClusters(ns).Create(t.Context(), o, metav1.CreateOptions{
+		FieldValidation: metav1.FieldValidationStrict,
+	})
 	assert.ErrorContains(t, err, `unknown field "spec.pd.replica"`)
 }
 
 var refusedEdits = []refusal{
-	{"shrinking PD's volume", set("spec.pd.requests.storage", "1Gi"), "spec.pd.requests.storage", "set it to the size of the volumes or more"},
-	{"shrinking the stores' volume", set("spec.store.requests.storage", "10G"), "spec.store.requests.storage", "set it to the size of the volumes or more"},
-	{"no size any more", unset("spec.store.requests"), "spec.store.requests.storage", "set it to the size of the volumes or more"},
-	{"another class", set("spec.store.storageClassName", "slow"), "spec.store.storageClassName", "create a new cluster with the other class"},
-	{"no class any more", unset("spec.pd.storageClassName"), "spec.pd.storageClassName", "create a new cluster with the other class"},
-	{"fewer stores than replicas", set("spec.store.replicas", "2"), "spec.store.replicas", "raise spec.store.replicas"},
-	{"no PD", set("spec.pd.replicas", "0"), "spec.pd.replicas", "greater than or equal to 1"},
+	{
+		name: "shrinking PD's volume", edit: set("spec.pd.requests.storage", "1Gi"), field: "spec.pd.requests.storage",
+		reason: "set it to the size of the volumes or more",
+	},
+	{
+		name: "shrinking the stores' volume", edit: set("spec.store.requests.storage", "10G"),
+		field: "spec.store.requests.storage", reason: "set it to the size of the volumes or more",
+	},
+	{
+		name: "no size any more", edit: unset("spec.store.requests"), field: "spec.store.requests.storage",
+		reason: "set it to the size of the volumes or more",
+	},
+	{
+		name: "another class", edit: set("spec.store.storageClassName", "slow"), field: "spec.store.storageClassName",
+		reason: "create a new cluster with the other class",
+	},
+	{
+		name: "no class any more", edit: unset("spec.pd.storageClassName"), field: "spec.pd.storageClassName",
+		reason: "create a new cluster with the other class",
+	},
+	{
+		name: "fewer stores than replicas", edit: set("spec.store.replicas", "2"), field: "spec.store.replicas",
+		reason: "raise spec.store.replicas",
+	},
+	{
+		name: "no PD", edit: set("spec.pd.replicas", "0"), field: "spec.pd.replicas",
+		reason: "greater than or equal to 1",
+	},
 }
 
 var allowedEdits = []struct {

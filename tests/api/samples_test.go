@@ -33,7 +33,8 @@ func TestSamples(t *testing.T) {
 				return slices.Contains(foreignGroups, parseManifest(t, document).GroupVersionKind().Group)
 			})
 			if len(documents) > 0 {
-				kubectl(t, []byte(strings.Join(documents, "\n---\n")), "apply", "--namespace="+newNamespace(t), "--validate=strict", "--filename=-")
+				kubectl(t, []byte(strings.Join(documents, "\n---\n")), "apply",
+					"--namespace="+newNamespace(t), "--validate=strict", "--filename=-")
 			}
 		})
 	}

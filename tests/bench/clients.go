@@ -128,7 +128,8 @@ func writeToRedis(ctx context.Context, address string, l load, duration time.Dur
 				var requests []byte
 				for range l.pipeline {
 					key := fmt.Sprintf("key-%03d-%06d", i, n)
-					requests = fmt.Appendf(requests, "*3\r\n$3\r\nSET\r\n$%d\r\n%s\r\n$%d\r\n%s\r\n", len(key), key, len(value), value)
+					requests = fmt.Appendf(requests, "*3\r\n$3\r\nSET\r\n$%d\r\n%s\r\n$%d\r\n%s\r\n", len(key),
+						key, len(value), value)
 					n++
 				}
 				if _, err := conn.Write(requests); err != nil {

@@ -39,7 +39,9 @@ type clusters struct {
 }
 
 func watchClusters(ctx context.Context, cells versioned.Interface, kube kubernetes.Interface) (*clusters, error) {
-	c := &clusters{cells: cells, ready: map[string]time.Time{}, replicas: map[string]int32{}, changed: make(chan struct{})}
+	c := &clusters{
+		cells: cells, ready: map[string]time.Time{}, replicas: map[string]int32{}, changed: make(chan struct{}),
+	}
 	own := externalversions.NewSharedInformerFactory(cells, 0)
 	builtin := informers.NewSharedInformerFactory(kube, 0)
 	c.factories = append(c.factories, own, builtin)
@@ -71,7 +73,8 @@ func eventHandler[T any](see func(T)) cache.ResourceEventHandler {
 func (c *clusters) handleCluster(x *v1alpha1.CellCluster) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	is := x.Status.ObservedGeneration == x.Generation && meta.IsStatusConditionTrue(x.Status.Conditions, v1alpha1.ConditionReady)
+	is := x.Status.ObservedGeneration == x.Generation &&
+		meta.IsStatusConditionTrue(x.Status.Conditions, v1alpha1.ConditionReady)
 	if _, was := c.ready[x.Name]; is == was {
 		return
 	}
@@ -112,7 +115,8 @@ func (c *clusters) waitUntil(ctx context.Context, what string, condition func() 
 		select {
 		case <-changed:
 		case <-time.After(stallTimeout):
-			return fmt.Errorf("wait until %s: nothing has changed for %v; %d clusters are ready", what, stallTimeout, ready)
+			return fmt.Errorf("wait until %s: nothing has changed for %v; %d clusters are ready", what,
+				stallTimeout, ready)
 		case <-ctx.Done():
 			return fmt.Errorf("wait until %s: %w; %d clusters are ready", what, ctx.Err(), ready)
 		}
@@ -133,9 +137,18 @@ func newCluster(name string) *v1alpha1.CellCluster {
 	return &v1alpha1.CellCluster{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
 		Spec: v1alpha1.CellClusterSpec{
-			PD:    v1alpha1.PDSpec{ComponentSpec: v1alpha1.ComponentSpec{Image: "pd:1", ImagePullPolicy: corev1.PullIfNotPresent}, Replicas: 3},
-			Store: v1alpha1.StoreSpec{ComponentSpec: v1alpha1.ComponentSpec{Image: "store:1", ImagePullPolicy: corev1.PullIfNotPresent}, Replicas: 3},
-			Proxy: v1alpha1.ProxySpec{ComponentSpec: v1alpha1.ComponentSpec{Image: "proxy:1", ImagePullPolicy: corev1.PullIfNotPresent}, Replicas: new(int32(2))},
+			PD: v1alpha1.PDSpec{
+				ComponentSpec: v1alpha1.ComponentSpec{Image: "pd:1", ImagePullPolicy: corev1.PullIfNotPresent},
+				Replicas:      3,
+			},
+			Store: v1alpha1.StoreSpec{
+				ComponentSpec: v1alpha1.ComponentSpec{Image: "store:1", ImagePullPolicy: corev1.PullIfNotPresent},
+				Replicas:      3,
+			},
+			Proxy: v1alpha1.ProxySpec{
+				ComponentSpec: v1alpha1.ComponentSpec{Image: "proxy:1", ImagePullPolicy: corev1.PullIfNotPresent},
+				Replicas:      new(int32(2)),
+			},
 		},
 	}
 }
@@ -148,7 +161,8 @@ func (c *clusters) createAtOnce(ctx context.Context, prefix string, count int) (
 	group.SetLimit(50)
 	for i := range count {
 		group.Go(func() error {
-			_, err := c.cells.DeepfabricV1alpha1().CellClusters(namespace).Create(creating, newCluster(fmt.Sprintf("%s-%d", prefix, i)), metav1.CreateOptions{})
+			_, err := c.cells.DeepfabricV1alpha1().CellClusters(namespace).Create(creating,
+				newCluster(fmt.Sprintf("%s-%d", prefix, i)), metav1.CreateOptions{})
 			return err
 		})
 	}

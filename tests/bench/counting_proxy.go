@@ -44,10 +44,12 @@ func newCountingProxy(config *rest.Config) (*countingProxy, error) {
 			r.SetURL(target)
 		},
 	}
-	p.Server = &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		p.RecordRequest(r)
-		pass.ServeHTTP(w, r)
-	})}
+	p.Server = &http.Server{
+		ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			p.RecordRequest(r)
+			pass.ServeHTTP(w, r)
+		}),
+	}
 	go func() { _ = p.Serve(listener) }() // ends with Close
 	return p, nil
 }

@@ -57,8 +57,8 @@ func compareWithFloor(count int) func(context.Context, settings) ([]figure, erro
 	}
 }
 
-// createWithoutOperator creates CellClusters, applies all objects that the operator would create for them, and returns how
-// long it takes until all pods are ready. Nothing waits for anything else, and nobody writes a status or an event.
+// createWithoutOperator creates CellClusters, applies all objects that the operator would create for them, and returns
+// how long it takes until all pods are ready. Nothing waits for anything else, and nobody writes a status or an event.
 func (r *rig) createWithoutOperator(ctx context.Context, count int) (time.Duration, error) {
 	const workers = 10 // as in the operator
 	controls := control.New(r.kube, r.cells, nil, control.NewConsistencyTracker(time.Now))

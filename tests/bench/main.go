@@ -40,11 +40,13 @@ type settings struct {
 func main() {
 	var s settings
 	flag.BoolVar(&s.short, "short", false, "leave out the largest numbers of clusters")
-	flag.StringVar(&s.only, "only", "", "scenarios to run, separated by commas; empty means all: "+strings.Join(scenarioNames(), ","))
+	flag.StringVar(&s.only, "only", "",
+		"scenarios to run, separated by commas; empty means all: "+strings.Join(scenarioNames(), ","))
 	flag.BoolVar(&s.write, "write", false, "put the table into docs/performance.md")
 	flag.StringVar(&s.profiles, "profiles", "", "folder for CPU and heap profiles of the operator")
 	flag.StringVar(&s.operator, "operator", "", "the operator's program; empty builds it")
-	flag.StringVar(&s.elasticell, "elasticell", "", "absolute path of a folder with the programs pd, cell and proxy; empty builds those of the stand-in")
+	flag.StringVar(&s.elasticell, "elasticell", "",
+		"absolute path of a folder with the programs pd, cell and proxy; empty builds those of the stand-in")
 	flag.Parse()
 	// The signal reaches the whole process group. The inner process cleans up.
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)

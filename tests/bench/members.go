@@ -53,7 +53,8 @@ func buildMembers(ctx context.Context, s settings, into string) error {
 		if s.elasticell != "" {
 			err = os.Symlink(filepath.Join(s.elasticell, program), filepath.Join(into, program))
 		} else {
-			err = kube.BuildProgram(ctx, filepath.Join(root, "tests", "elasticell"), "./cmd/"+program, filepath.Join(into, program))
+			err = kube.BuildProgram(ctx, filepath.Join(root, "tests", "elasticell"), "./cmd/"+program,
+				filepath.Join(into, program))
 		}
 		if err != nil {
 			return err
@@ -80,7 +81,8 @@ func (m *members) start(ctx context.Context) error {
 	c.Namespace, c.Name = "bench", m.bridge
 	c.Spec.PD.Replicas, c.Spec.Store.Replicas, c.Spec.Proxy.Replicas = 1, 3, new(int32(1))
 	c.Spec.Proxy.Gateway = &v1alpha1.GatewaySpec{Enabled: &m.operated}
-	c.Spec.PD.Config = &v1alpha1.PDConfig{StorageThreshold: new(int32(99))} // all stores report the disk of this machine
+	// All stores report the disk of this machine.
+	c.Spec.PD.Config = &v1alpha1.PDConfig{StorageThreshold: new(int32(99))}
 	v1alpha1.SetDefaults(c)
 	pd, err := desired.PDStatefulSet(c, 1, "launcher")
 	if err != nil {
@@ -94,7 +96,9 @@ func (m *members) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for i, template := range []corev1.PodTemplateSpec{pd.Spec.Template, store.Spec.Template, store.Spec.Template, store.Spec.Template, proxy.Spec.Template} {
+	for i, template := range []corev1.PodTemplateSpec{
+		pd.Spec.Template, store.Spec.Template, store.Spec.Template, store.Spec.Template, proxy.Spec.Template,
+	} {
 		plan, err := sim.StartPlanOf(&corev1.Pod{Spec: template.Spec})
 		if err != nil {
 			return err
@@ -155,13 +159,14 @@ func (m *members) awaitReplicas(ctx context.Context, replicas int) error {
 	pd := pdapi.NewFactory(pdapi.Options{})([]string{fmt.Sprintf("http://%s:%d", m.address(0), naming.PDClientPort)})
 	defer pd.Close()
 	incomplete := func(c pdapi.Cell) bool { return c.Leader == nil || len(c.Peers)-len(c.PendingPeers) < replicas }
-	return poll(ctx, 200*time.Millisecond, fmt.Sprintf("the cells of cluster %s have %d replicas", m.bridge, replicas), func() (bool, error) {
-		if _, err := pd.System(ctx); err != nil || replicas == 0 {
-			return err == nil, nil
-		}
-		cells, err := pd.Cells(ctx)
-		return err == nil && len(cells) > 0 && !slices.ContainsFunc(cells, incomplete), nil
-	})
+	return poll(ctx, 200*time.Millisecond, fmt.Sprintf("the cells of cluster %s have %d replicas", m.bridge, replicas),
+		func() (bool, error) {
+			if _, err := pd.System(ctx); err != nil || replicas == 0 {
+				return err == nil, nil
+			}
+			cells, err := pd.Cells(ctx)
+			return err == nil && len(cells) > 0 && !slices.ContainsFunc(cells, incomplete), nil
+		})
 }
 
 func (m *members) address(i int) string { return m.network + "." + strconv.Itoa(i+1) }
@@ -210,7 +215,9 @@ ip link set eth0 up && exec "$@"`
 		return err
 	}
 	end := m.bridge + strconv.Itoa(len(m.running))
-	if err := runIP(ctx, "link", "add", end, "type", "veth", "peer", "name", "eth0", "netns", strconv.Itoa(cmd.Process.Pid)); err != nil {
+	err = runIP(ctx, "link", "add", end, "type", "veth", "peer", "name", "eth0", "netns",
+		strconv.Itoa(cmd.Process.Pid))
+	if err != nil {
 		return err
 	}
 	return runIP(ctx, "link", "set", end, "master", m.bridge, "up")
@@ -222,26 +229,38 @@ func (m *members) launcherCommand(name, address, home string, plan startplan.Pla
 	if err != nil {
 		return nil, nil, err
 	}
-	join, err := startplan.EncodeMembership(startplan.Membership{State: startplan.ClusterNew, Members: []startplan.PDMember{{
-		Name: name, PeerURL: naming.PDMemberURL(0, naming.PDPeerPort), ClientURL: naming.PDMemberURL(0, naming.PDClientPort),
-	}}})
+	join, err := startplan.EncodeMembership(startplan.Membership{
+		State: startplan.ClusterNew, Members: []startplan.PDMember{{
+			Name: name, PeerURL: naming.PDMemberURL(0, naming.PDPeerPort),
+			ClientURL: naming.PDMemberURL(0, naming.PDClientPort),
+		}},
+	})
 	if err != nil {
 		return nil, nil, err
 	}
 	joinPath, annotations := filepath.Join(home, "join"), filepath.Join(home, "annotations")
 	location := fmt.Sprintf("%s=%q\n%s=%q\n", naming.AnnotationZone, "zone", naming.AnnotationRack, name)
-	if err := errors.Join(os.WriteFile(joinPath, []byte(join), 0o644), os.WriteFile(annotations, []byte(location), 0o644)); err != nil {
+	err = errors.Join(os.WriteFile(joinPath, []byte(join), 0o644), os.WriteFile(annotations, []byte(location), 0o644))
+	if err != nil {
 		return nil, nil, err
 	}
-	return []string{filepath.Join(m.dir, "cell-launcher"), string(plan.Component), "--join", joinPath, "--annotations", annotations},
-		[]string{"POD_NAME=" + name, "POD_NAMESPACE=bench", "POD_IP=" + address, "NODE_NAME=" + name, startplan.PlanVariable + "=" + text}, nil
+	return []string{
+			filepath.Join(m.dir, "cell-launcher"), string(plan.Component), "--join", joinPath, "--annotations",
+			annotations,
+		},
+		[]string{
+			"POD_NAME=" + name, "POD_NAMESPACE=bench", "POD_IP=" + address, "NODE_NAME=" + name,
+			startplan.PlanVariable + "=" + text,
+		}, nil
 }
 
 // directCommand returns the command line of the program itself, with real addresses.
 func (m *members) directCommand(name, address, home string, plan startplan.Plan) (program, env []string, err error) {
 	start, err := plan.Fill(startplan.Values{
-		startplan.PodName: name, startplan.PodIP: address, startplan.MemberIP: address, startplan.Zone: "zone", startplan.Rack: name,
-		startplan.InitialCluster: fmt.Sprintf("%s=http://%s:%d", name, address, naming.PDPeerPort), startplan.InitialClusterState: string(startplan.ClusterNew),
+		startplan.PodName: name, startplan.PodIP: address, startplan.MemberIP: address, startplan.Zone: "zone",
+		startplan.Rack:                name,
+		startplan.InitialCluster:      fmt.Sprintf("%s=http://%s:%d", name, address, naming.PDPeerPort),
+		startplan.InitialClusterState: string(startplan.ClusterNew),
 	})
 	if err != nil {
 		return nil, nil, err

@@ -80,10 +80,23 @@ func measureCreationRequests(ctx context.Context, r *rig) (_ []figure, err error
 	notWatch := func(q kube.Request) bool { return q.Verb != "watch" }
 	progress("requests of %d creations: %s", count, kube.FormatCounts(counts))
 	return []figure{
-		{"API requests from creation to Ready, per cluster", "≤ 35", fmt.Sprintf("%.1f", each(notWatch)), verdict(each(notWatch), 35)},
-		{"… of them reads", "0", fmt.Sprintf("%.1f", each(isRead)), verdict(each(isRead), 0)},
-		{"… writes of the status", "≤ 5", fmt.Sprintf("%.1f", each(resourceIs("cellclusters/status"))), verdict(each(resourceIs("cellclusters/status")), 5)},
-		{"… events", "≤ 6", fmt.Sprintf("%.1f", each(resourceIs("events"))), verdict(each(resourceIs("events")), 6)},
+		{
+			measure: "API requests from creation to Ready, per cluster", budget: "≤ 35",
+			value: fmt.Sprintf("%.1f", each(notWatch)), verdict: verdict(each(notWatch), 35),
+		},
+		{
+			measure: "… of them reads", budget: "0", value: fmt.Sprintf("%.1f", each(isRead)),
+			verdict: verdict(each(isRead), 0),
+		},
+		{
+			measure: "… writes of the status", budget: "≤ 5",
+			value:   fmt.Sprintf("%.1f", each(resourceIs("cellclusters/status"))),
+			verdict: verdict(each(resourceIs("cellclusters/status")), 5),
+		},
+		{
+			measure: "… events", budget: "≤ 6", value: fmt.Sprintf("%.1f", each(resourceIs("events"))),
+			verdict: verdict(each(resourceIs("events")), 6),
+		},
 	}, nil
 }
 
@@ -156,7 +169,8 @@ func (r *rig) createMany(ctx context.Context, count int) (time.Duration, *operat
 	if err != nil {
 		return 0, nil, errors.Join(err, o.stop())
 	}
-	progress("%d clusters at once: %v, %.0f requests, %.0f syncs, CPU: operator %.1f s, apiserver %.1f s", count, took.Round(time.Millisecond),
+	progress("%d clusters at once: %v, %.0f requests, %.0f syncs, CPU: operator %.1f s, apiserver %.1f s", count,
+		took.Round(time.Millisecond),
 		m.sum(metricRequests), m.sum(metricSyncs), m.sum(metricCPU), apiserver.sum(metricCPU))
 	return took, o, nil
 }
@@ -196,8 +210,14 @@ func measureRestart(ctx context.Context, r *rig) ([]figure, error) {
 	progress("requests of a restart: %s", kube.FormatCounts(counts))
 	other := kube.SumCounts(counts, func(q kube.Request) bool { return q.Verb != "watch" && q.Verb != "list" })
 	return []figure{
-		{fmt.Sprintf("restart with %d clusters: all synced again", count), "≤ 1 s", formatSeconds(took), verdict(took.Seconds(), 1)},
-		{"… requests other than LIST and WATCH", "0", fmt.Sprint(other), verdict(float64(other), 0)},
+		{
+			measure: fmt.Sprintf("restart with %d clusters: all synced again", count), budget: "≤ 1 s",
+			value: formatSeconds(took), verdict: verdict(took.Seconds(), 1),
+		},
+		{
+			measure: "… requests other than LIST and WATCH", budget: "0", value: fmt.Sprint(other),
+			verdict: verdict(float64(other), 0),
+		},
 	}, nil
 }
 
@@ -208,7 +228,8 @@ func (o *operator) awaitSynced(ctx context.Context, count int) error {
 		if err != nil {
 			return false, err
 		}
-		return m.sum(metricSyncs) >= float64(count) && m.sum(metricQueue) == 0 && m.countPDRequests("list stores") >= float64(count), nil
+		return m.sum(metricSyncs) >= float64(count) && m.sum(metricQueue) == 0 &&
+			m.countPDRequests("list stores") >= float64(count), nil
 	})
 }
 

@@ -119,10 +119,22 @@ func (r *schedulingRig) addNodes(ctx context.Context, count int) error {
 	for ; r.nodes < count; r.nodes++ {
 		name, zone := fmt.Sprintf("node-%d", r.nodes), fmt.Sprintf("zone-%d", r.nodes%3)
 		group.Go(func() error {
-			much := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("64"), corev1.ResourceMemory: resource.MustParse("256Gi"), corev1.ResourcePods: resource.MustParse("110")}
+			much := corev1.ResourceList{
+				corev1.ResourceCPU: resource.MustParse("64"), corev1.ResourceMemory: resource.MustParse("256Gi"),
+				corev1.ResourcePods: resource.MustParse("110"),
+			}
 			_, err := r.kube.CoreV1().Nodes().Create(ctx, &corev1.Node{
-				ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{corev1.LabelHostname: name, corev1.LabelTopologyZone: zone, "kubernetes.io/os": "linux", "node.kubernetes.io/instance-type": "large"}},
-				Status:     corev1.NodeStatus{Capacity: much, Allocatable: much, Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}},
+				ObjectMeta: metav1.ObjectMeta{
+					Name: name,
+					Labels: map[string]string{
+						corev1.LabelHostname: name, corev1.LabelTopologyZone: zone, "kubernetes.io/os": "linux",
+						"node.kubernetes.io/instance-type": "large",
+					},
+				},
+				Status: corev1.NodeStatus{
+					Capacity: much, Allocatable: much,
+					Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}},
+				},
 			}, metav1.CreateOptions{})
 			return err
 		})
@@ -137,22 +149,30 @@ func (r *schedulingRig) addNodes(ctx context.Context, count int) error {
 // nothing marks the nodes as ready.
 func newMemberPod(ns, cluster string, component naming.Component, ordinal int32) *corev1.Pod {
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: naming.Pod(cluster, component, ordinal), Labels: naming.Labels(cluster, component)},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: ns, Name: naming.Pod(cluster, component, ordinal), Labels: naming.Labels(cluster, component),
+		},
 		Spec: corev1.PodSpec{
 			SchedulerName: schedule.Name, Tolerations: []corev1.Toleration{{Operator: corev1.TolerationOpExists}},
 			Containers: []corev1.Container{{Name: string(component), Image: "x", Resources: corev1.ResourceRequirements{
-				Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("500m"), corev1.ResourceMemory: resource.MustParse("1Gi")}}}},
+				Requests: corev1.ResourceList{
+					corev1.ResourceCPU: resource.MustParse("500m"), corev1.ResourceMemory: resource.MustParse("1Gi"),
+				}}}},
 		},
 	}
 }
 
 // createClusters creates CellClusters with 3 PDs and 3 stores in a new namespace, and returns their names.
 func (r *schedulingRig) createClusters(ctx context.Context, ns string, count int) ([]string, error) {
-	if _, err := r.kube.CoreV1().Namespaces().Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: ns}}, metav1.CreateOptions{}); err != nil {
+	_, err := r.kube.CoreV1().Namespaces().Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: ns}},
+		metav1.CreateOptions{})
+	if err != nil {
 		return nil, fmt.Errorf("make namespace: %w", err)
 	}
 	// Pods need it, and kube-controller-manager, which would create it, does not run.
-	if _, err := r.kube.CoreV1().ServiceAccounts(ns).Create(ctx, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "default"}}, metav1.CreateOptions{}); err != nil {
+	_, err := r.kube.CoreV1().ServiceAccounts(ns).Create(ctx,
+		&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "default"}}, metav1.CreateOptions{})
+	if err != nil {
 		return nil, fmt.Errorf("make service account: %w", err)
 	}
 	names := make([]string, count)

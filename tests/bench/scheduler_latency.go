@@ -134,7 +134,10 @@ func (r *schedulingRig) compareRates(ctx context.Context) (figure, error) {
 			return figure{}, err
 		}
 	}
-	return figure{fmt.Sprintf("pods scheduled per second on %d nodes, without and with the extender", r.nodes), "", fmt.Sprintf("%.0f, %.0f", rate[0], rate[1]), unbounded}, nil
+	return figure{
+		fmt.Sprintf("pods scheduled per second on %d nodes, without and with the extender", r.nodes), "",
+		fmt.Sprintf("%.0f, %.0f", rate[0], rate[1]), unbounded,
+	}, nil
 }
 
 func (r *schedulingRig) measureRate(ctx context.Context, without bool) (_ float64, err error) {
@@ -181,7 +184,8 @@ func (r *schedulingRig) createPods(ctx context.Context, ns string, clusters []st
 		for _, component := range []naming.Component{naming.PD, naming.Store} {
 			for ordinal := range int32(3) {
 				group.Go(func() error {
-					_, err := r.kube.CoreV1().Pods(ns).Create(ctx, newMemberPod(ns, name, component, ordinal), metav1.CreateOptions{})
+					_, err := r.kube.CoreV1().Pods(ns).Create(ctx, newMemberPod(ns, name, component, ordinal),
+						metav1.CreateOptions{})
 					return err
 				})
 			}
@@ -199,15 +203,17 @@ func (r *schedulingRig) watchBoundPods(ns string) (<-chan time.Time, func(), err
 	var mu sync.Mutex
 	seen := map[string]bool{}
 	factory := informers.NewSharedInformerFactoryWithOptions(r.kube, 0, informers.WithNamespace(ns))
-	_, err := factory.Core().V1().Pods().Informer().AddEventHandler(cache.ResourceEventHandlerFuncs{UpdateFunc: func(_, o any) {
-		p, ok := o.(*corev1.Pod)
-		mu.Lock()
-		defer mu.Unlock()
-		if ok && p.Spec.NodeName != "" && !seen[p.Name] {
-			seen[p.Name] = true
-			bound <- time.Now()
-		}
-	}})
+	_, err := factory.Core().V1().Pods().Informer().AddEventHandler(cache.ResourceEventHandlerFuncs{
+		UpdateFunc: func(_, o any) {
+			p, ok := o.(*corev1.Pod)
+			mu.Lock()
+			defer mu.Unlock()
+			if ok && p.Spec.NodeName != "" && !seen[p.Name] {
+				seen[p.Name] = true
+				bound <- time.Now()
+			}
+		},
+	})
 	if err != nil {
 		return nil, nil, fmt.Errorf("watch pods: %w", err)
 	}

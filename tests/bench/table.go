@@ -71,7 +71,8 @@ func replaceBetween(text []byte, with string) ([]byte, error) {
 	before, rest, ok := bytes.Cut(text, []byte(beginMark))
 	_, after, ok2 := bytes.Cut(rest, []byte(endMark))
 	if !ok || !ok2 {
-		return nil, fmt.Errorf("the lines %q and %q are not there, in this order", strings.TrimSpace(beginMark), strings.TrimSpace(endMark))
+		return nil, fmt.Errorf("the lines %q and %q are not there, in this order", strings.TrimSpace(beginMark),
+			strings.TrimSpace(endMark))
 	}
 	return bytes.Join([][]byte{before, []byte(beginMark + "\n" + with + "\n" + endMark), after}, nil), nil
 }
@@ -91,7 +92,8 @@ func describeMachine() string {
 	if cpu != "" {
 		cpu = " (" + cpu + ")"
 	}
-	return fmt.Sprintf("%d cores%s%s, %s/%s, %s", runtime.NumCPU(), cpu, memory, runtime.GOOS, runtime.GOARCH, runtime.Version())
+	return fmt.Sprintf("%d cores%s%s, %s/%s, %s", runtime.NumCPU(), cpu, memory, runtime.GOOS,
+		runtime.GOARCH, runtime.Version())
 }
 
 // procField returns the value of the first line "name : value" in a file from /proc.

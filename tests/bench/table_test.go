@@ -37,7 +37,9 @@ func TestMeasure(t *testing.T) {
 			return []figure{{measure: name}}, err
 		}}
 	}
-	few := []scenario{run("a", nil), run("b", errors.New("the operator hangs")), run("c", nil), run("last", nil), run("never", nil)}
+	few := []scenario{
+		run("a", nil), run("b", errors.New("the operator hangs")), run("c", nil), run("last", nil), run("never", nil),
+	}
 	all, err := runScenarios(ctx, settings{}, few)
 	assert.Equal(t, []string{"a", "b", "c", "last"}, ran)
 	assert.Len(t, all, 4)
@@ -73,7 +75,8 @@ h_count{result="ok"} %3
 
 func TestQuantile(t *testing.T) {
 	read := func(one, two, all string) metrics {
-		m, err := parseMetrics(strings.NewReader(strings.NewReplacer("%1", one, "%2", two, "%3", all).Replace(histogram)))
+		m, err := parseMetrics(strings.NewReader(strings.NewReplacer("%1", one, "%2", two, "%3",
+			all).Replace(histogram)))
 		require.NoError(t, err)
 		return m
 	}

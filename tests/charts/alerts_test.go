@@ -60,7 +60,8 @@ func TestAlertsAreExplained(t *testing.T) {
 	page := readFile(t, filepath.Join("..", "..", "docs", "monitoring.md"))
 	for name, r := range alertRules(t) {
 		assert.Contains(t, page, "\n### "+name+"\n")
-		assert.True(t, strings.HasSuffix(r.Annotations["runbook_url"], "/docs/monitoring.md#"+strings.ToLower(name)), name)
+		assert.True(t, strings.HasSuffix(r.Annotations["runbook_url"], "/docs/monitoring.md#"+strings.ToLower(name)),
+			name)
 		assert.Contains(t, []string{"warning", "critical"}, r.Labels["severity"], name)
 	}
 }
@@ -87,29 +88,86 @@ func TestAlerts(t *testing.T) {
 		minutes     int
 		want        string // the summary of the only alert that fires, or ""
 	}{
-		{"CellClusterUnavailable", "one of two", slices.Concat(condition("Available", sick, "1x5 0x20"), condition("Available", healthy, "1x25")), 10, unavailable},
-		{"CellClusterUnavailable", "not for long yet", condition("Available", sick, "1x5 0x20"), 7, ""},
-		{"CellClusterUnavailable", "unknown", condition("Available", sick, "-1x25"), 10, unavailable},
-		{"CellClusterUnavailable", "new", append(condition("Available", sick, "0x25"), phase("Creating", "1x25")), 10, ""},
-		{"CellClusterUnavailable", "suspended", append(condition("Available", sick, "0x25"), phase("Suspended", "1x25")), 10, ""},
-		{"CellClusterUnavailable", "broken", append(condition("Available", sick, "0x25"), phase("Degraded", "1x25")), 10, unavailable},
-		{"CellClusterDegraded", "one of two", slices.Concat(condition("Degraded", sick, "1x25"), condition("Degraded", healthy, "0x25")), 10,
-			"Something is broken in cell cluster a/demo. Its status says what, and what to do."},
-		{"CellClusterMissingReplicas", "one of two", []string{
-			`cell_operator_cluster_cells_missing_replicas{` + sick + `} 3x60`, `cell_operator_cluster_cells_missing_replicas{` + healthy + `} 0x20 3x20 0x20`,
-		}, 45, "3 cells of cell cluster a/demo have lacked a replica for 30 minutes."},
-		{"CellStoreFillsUp", "one of two", []string{
-			`cell_operator_store_capacity_bytes{store="demo-store-0", store_id="1", ` + sick + `} 100x30`, `cell_operator_store_available_bytes{store="demo-store-0", store_id="1", ` + sick + `} 24x30`,
-			`cell_operator_store_capacity_bytes{store="demo-store-0", store_id="1", ` + healthy + `} 100x30`, `cell_operator_store_available_bytes{store="demo-store-0", store_id="1", ` + healthy + `} 26x30`,
-		}, 20, "Store demo-store-0 in namespace a has only 24% of its disk left."},
-		{"CellClusterOperationStuck", "one of two", []string{
-			`cell_operator_operation_start_time_seconds{type="Scaling", ` + sick + `} 0x200`, `cell_operator_operation_start_time_seconds{type="Scaling", ` + healthy + `} 3600x200`,
-		}, 121, "The operation Scaling in cell cluster a/demo has taken 2h 1m 0s."},
-		{"CellOperatorDown", "gone", []string{`cell_operator_build_info{version="v1"} 1x5`}, 30,
-			"No replica of Cell Operator is running. Clusters go on, but nothing repairs or changes them."},
-		{"CellOperatorDown", "one is there", []string{`cell_operator_build_info{version="v1"} 1x30`}, 30, ""},
-		{"CellOperatorFails", "once a minute", []string{operator + `{result="error"} 0+1x40`}, 30, "Cell Operator keeps failing to sync clusters."},
-		{"CellOperatorFails", "once", []string{operator + `{result="error"} 0x10 1x30`, operator + `{result="ok"} 0+100x40`}, 30, ""},
+		{
+			alert: "CellClusterUnavailable", name: "one of two",
+			series:  slices.Concat(condition("Available", sick, "1x5 0x20"), condition("Available", healthy, "1x25")),
+			minutes: 10, want: unavailable,
+		},
+		{
+			alert: "CellClusterUnavailable", name: "not for long yet", series: condition("Available", sick, "1x5 0x20"),
+			minutes: 7,
+		},
+		{
+			alert: "CellClusterUnavailable", name: "unknown", series: condition("Available", sick, "-1x25"),
+			minutes: 10, want: unavailable,
+		},
+		{
+			alert: "CellClusterUnavailable", name: "new",
+			series: append(condition("Available", sick, "0x25"), phase("Creating", "1x25")), minutes: 10,
+		},
+		{
+			alert: "CellClusterUnavailable", name: "suspended",
+			series: append(condition("Available", sick, "0x25"), phase("Suspended", "1x25")), minutes: 10,
+		},
+		{
+			alert: "CellClusterUnavailable", name: "broken",
+			series: append(condition("Available", sick, "0x25"), phase("Degraded", "1x25")), minutes: 10,
+			want: unavailable,
+		},
+		{
+			alert: "CellClusterDegraded", name: "one of two",
+			series:  slices.Concat(condition("Degraded", sick, "1x25"), condition("Degraded", healthy, "0x25")),
+			minutes: 10, want: "Something is broken in cell cluster a/demo. Its status says what, and what to do.",
+		},
+		{
+			alert: "CellClusterMissingReplicas",
+			name:  "one of two",
+			series: []string{
+				`cell_operator_cluster_cells_missing_replicas{` + sick + `} 3x60`,
+				`cell_operator_cluster_cells_missing_replicas{` + healthy + `} 0x20 3x20 0x20`,
+			},
+			minutes: 45,
+			want:    "3 cells of cell cluster a/demo have lacked a replica for 30 minutes.",
+		},
+		{
+			alert: "CellStoreFillsUp",
+			name:  "one of two",
+			series: []string{
+				`cell_operator_store_capacity_bytes{store="demo-store-0", store_id="1", ` + sick + `} 100x30`,
+				`cell_operator_store_available_bytes{store="demo-store-0", store_id="1", ` + sick + `} 24x30`,
+				`cell_operator_store_capacity_bytes{store="demo-store-0", store_id="1", ` + healthy + `} 100x30`,
+				`cell_operator_store_available_bytes{store="demo-store-0", store_id="1", ` + healthy + `} 26x30`,
+			},
+			minutes: 20,
+			want:    "Store demo-store-0 in namespace a has only 24% of its disk left.",
+		},
+		{
+			alert: "CellClusterOperationStuck",
+			name:  "one of two",
+			series: []string{
+				`cell_operator_operation_start_time_seconds{type="Scaling", ` + sick + `} 0x200`,
+				`cell_operator_operation_start_time_seconds{type="Scaling", ` + healthy + `} 3600x200`,
+			},
+			minutes: 121,
+			want:    "The operation Scaling in cell cluster a/demo has taken 2h 1m 0s.",
+		},
+		{
+			alert: "CellOperatorDown", name: "gone", series: []string{`cell_operator_build_info{version="v1"} 1x5`},
+			minutes: 30,
+			want:    "No replica of Cell Operator is running. Clusters go on, but nothing repairs or changes them.",
+		},
+		{
+			alert: "CellOperatorDown", name: "one is there",
+			series: []string{`cell_operator_build_info{version="v1"} 1x30`}, minutes: 30,
+		},
+		{
+			alert: "CellOperatorFails", name: "once a minute", series: []string{operator + `{result="error"} 0+1x40`},
+			minutes: 30, want: "Cell Operator keeps failing to sync clusters.",
+		},
+		{
+			alert: "CellOperatorFails", name: "once",
+			series: []string{operator + `{result="error"} 0x10 1x30`, operator + `{result="ok"} 0+100x40`}, minutes: 30,
+		},
 	} {
 		t.Run(test.alert+"/"+test.name, func(t *testing.T) {
 			p := newPrometheus(t)
@@ -120,7 +178,8 @@ func TestAlerts(t *testing.T) {
 			var summaries []string
 			for _, alert := range p.firing(test.alert) {
 				summaries = append(summaries, alert.Annotations.Get("summary"))
-				assert.Equal(t, alert.Labels.Get("cluster_namespace"), alert.Labels.Get("namespace"), "alerts are routed by it")
+				assert.Equal(t, alert.Labels.Get("cluster_namespace"), alert.Labels.Get("namespace"),
+					"alerts are routed by it")
 			}
 			if test.want == "" {
 				assert.Empty(t, summaries)

@@ -57,7 +57,9 @@ func TestClusterDefaultsMatchOperator(t *testing.T) {
 	bare.Spec.Timezone, bare.Spec.PVReclaimPolicy = "", ""
 	bare.Spec.PD.Config, bare.Spec.Store.Config, bare.Spec.Proxy.Config = nil, nil, nil
 	bare.Spec.Store.LocationLabels, bare.Spec.Store.EvictLeaderTimeout = nil, nil
-	for _, s := range []*v1alpha1.ComponentSpec{&bare.Spec.PD.ComponentSpec, &bare.Spec.Store.ComponentSpec, &bare.Spec.Proxy.ComponentSpec} {
+	for _, s := range []*v1alpha1.ComponentSpec{
+		&bare.Spec.PD.ComponentSpec, &bare.Spec.Store.ComponentSpec, &bare.Spec.Proxy.ComponentSpec,
+	} {
 		s.ImagePullPolicy, s.NodeSelectorRequired = "", nil
 	}
 	v1alpha1.SetDefaults(&got)
@@ -153,7 +155,9 @@ func TestClusterName(t *testing.T) {
 		{"1st", "", "set clusterName"},
 		{"prod.eu", "", "set clusterName"},
 	} {
-		files, err := renderIn(environment{release: common.ReleaseOptions{Name: test.release, Namespace: "cell", IsInstall: true}}, clusterChart, test.values)
+		files, err := renderIn(environment{
+			release: common.ReleaseOptions{Name: test.release, Namespace: "cell", IsInstall: true},
+		}, clusterChart, test.values)
 		if err != nil {
 			assert.ErrorContains(t, err, test.want)
 			continue
@@ -178,24 +182,45 @@ func (o oneCluster) GetClientFor(string, string) (dynamic.NamespaceableResourceI
 // An upgrade must neither replace the release's cluster by another one nor change its storage class.
 func TestUpgradeKeepsCluster(t *testing.T) {
 	for _, test := range []struct{ name, release, class, values, refused string }{
-		{"same", "demo", "", "", ""},
-		{"release before the cluster had its name", "cell", "", "", "this release has the cluster demo, and the upgrade would delete it and create a cluster cell; set clusterName to demo"},
-		{"name kept", "cell", "", "clusterName: demo", ""},
-		{"class by default", "demo", "local-storage", "", `set pd.storageClassName to "local-storage"`},
-		{"class kept", "demo", "local-storage", "{pd: {storageClassName: local-storage}, store: {storageClassName: local-storage}}", ""},
-		{"another class", "demo", "", "store: {storageClassName: fast}", `set store.storageClassName to ""`},
+		{name: "same", release: "demo"},
+		{
+			name: "release before the cluster had its name", release: "cell",
+			refused: "this release has the cluster demo, and the upgrade would delete it and create a cluster cell; " +
+				"set clusterName to demo",
+		},
+		{name: "name kept", release: "cell", values: "clusterName: demo"},
+		{
+			name: "class by default", release: "demo", class: "local-storage",
+			refused: `set pd.storageClassName to "local-storage"`,
+		},
+		{
+			name: "class kept", release: "demo", class: "local-storage",
+			values: "{pd: {storageClassName: local-storage}, store: {storageClassName: local-storage}}",
+		},
+		{
+			name: "another class", release: "demo", values: "store: {storageClassName: fast}",
+			refused: `set store.storageClassName to ""`,
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			spec := map[string]any{"pd": map[string]any{}, "store": map[string]any{}}
 			if test.class != "" {
-				spec = map[string]any{"pd": map[string]any{"storageClassName": test.class}, "store": map[string]any{"storageClassName": test.class}}
+				spec = map[string]any{
+					"pd":    map[string]any{"storageClassName": test.class},
+					"store": map[string]any{"storageClassName": test.class},
+				}
 			}
-			cluster := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "deepfabric.com/v1alpha1", "kind": "CellCluster", "spec": spec}}
+			cluster := &unstructured.Unstructured{
+				Object: map[string]any{"apiVersion": "deepfabric.com/v1alpha1", "kind": "CellCluster", "spec": spec},
+			}
 			cluster.SetName("demo")
 			cluster.SetNamespace("cell")
 			cluster.SetAnnotations(map[string]string{"meta.helm.sh/release-name": test.release})
 			for _, release := range []string{test.release, "another"} {
-				upgrade := environment{release: common.ReleaseOptions{Name: release, Namespace: "cell", IsUpgrade: true}, lookup: oneCluster{cluster}}
+				upgrade := environment{
+					release: common.ReleaseOptions{Name: release, Namespace: "cell", IsUpgrade: true},
+					lookup:  oneCluster{cluster},
+				}
 				_, err := renderIn(upgrade, clusterChart, test.values)
 				if test.refused == "" || release == "another" {
 					require.NoError(t, err, release)
@@ -255,15 +280,25 @@ func TestClusterNotes(t *testing.T) {
 	cases := []struct {
 		name, values, want string
 	}{
-		{"default", "", "port-forward service/demo-proxy 6379:6379"},
-		{"node port", "proxy: {service: {type: NodePort}}", ".nodePort}"},
-		{"load balancer by services", "services: [{name: proxy, type: LoadBalancer}]", "status.loadBalancer.ingress"},
-		{"own type wins", "{services: [{name: proxy, type: LoadBalancer}], proxy: {service: {type: ClusterIP}}}", "port-forward"},
-		{"type left out", "services: [{name: proxy}]", "port-forward"},
-		{"TLS and users", "proxy: {tls: {secretName: a}, auth: {secretName: b}}", "redis-cli --tls --cacert ca.crt --user NAME --askpass -p 6379"},
-		{"paused", "paused: true", "is paused"},
-		{"suspended", "suspend: true", "is suspended"},
-		{"name", "clusterName: other", "kubectl --namespace=cell wait cc/other"},
+		{name: "default", want: "port-forward service/demo-proxy 6379:6379"},
+		{name: "node port", values: "proxy: {service: {type: NodePort}}", want: ".nodePort}"},
+		{
+			name: "load balancer by services", values: "services: [{name: proxy, type: LoadBalancer}]",
+			want: "status.loadBalancer.ingress",
+		},
+		{
+			name:   "own type wins",
+			values: "{services: [{name: proxy, type: LoadBalancer}], proxy: {service: {type: ClusterIP}}}",
+			want:   "port-forward",
+		},
+		{name: "type left out", values: "services: [{name: proxy}]", want: "port-forward"},
+		{
+			name: "TLS and users", values: "proxy: {tls: {secretName: a}, auth: {secretName: b}}",
+			want: "redis-cli --tls --cacert ca.crt --user NAME --askpass -p 6379",
+		},
+		{name: "paused", values: "paused: true", want: "is paused"},
+		{name: "suspended", values: "suspend: true", want: "is suspended"},
+		{name: "name", values: "clusterName: other", want: "kubectl --namespace=cell wait cc/other"},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {

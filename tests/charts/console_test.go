@@ -41,19 +41,23 @@ func TestConsoleIsOptional(t *testing.T) {
 }
 
 func TestConsolePod(t *testing.T) {
-	objects := consoleObjects(t, "{console: {enabled: true, allowChanges: true, sidecars: [{name: login, image: login}]}, podLabels: {app.kubernetes.io/name: mine, team: storage}, nodeSelector: {disk: ssd}}")
+	objects := consoleObjects(t, "{console: {enabled: true, allowChanges: true, sidecars: [{name: login, image: "+
+		"login}]}, podLabels: {app.kubernetes.io/name: mine, team: storage}, nodeSelector: {disk: ssd}}")
 	d := decode[appsv1.Deployment](t, onlyOfKind(t, objects, "Deployment"))
 	pod := d.Spec.Template
 	assert.Subset(t, pod.Labels, d.Spec.Selector.MatchLabels, "own labels win")
-	assert.Equal(t, naming.OperatorName, pod.Labels[naming.LabelName], "the NetworkPolicies of clusters let the console ask PD by this label")
+	assert.Equal(t, naming.OperatorName, pod.Labels[naming.LabelName],
+		"the NetworkPolicies of clusters let the console ask PD by this label")
 	assert.Equal(t, "storage", pod.Labels["team"])
 	assert.Equal(t, map[string]string{"disk": "ssd"}, pod.Spec.NodeSelector)
 	assert.Contains(t, pod.Spec.Containers[0].Args, "--allow-changes")
 	assert.Equal(t, []corev1.EnvVar{{Name: "GOMEMLIMIT", Value: "483183820"}}, pod.Spec.Containers[0].Env)
 	assert.Equal(t, corev1.Container{Name: "login", Image: "login"}, pod.Spec.Containers[1])
-	assert.Empty(t, ofKind(objects, "Service"), "the page is for those who may forward ports, or whom the login proxy lets through")
+	assert.Empty(t, ofKind(objects, "Service"),
+		"the page is for those who may forward ports, or whom the login proxy lets through")
 	operator := decode[appsv1.Deployment](t, onlyOfKind(t, render(t, operatorChart, ""), "Deployment"))
-	assert.NotSubset(t, pod.Labels, operator.Spec.Selector.MatchLabels, "the operator's Service and budget leave the console out")
+	assert.NotSubset(t, pod.Labels, operator.Spec.Selector.MatchLabels,
+		"the operator's Service and budget leave the console out")
 
 	pod.Spec.Containers = pod.Spec.Containers[:1] // the other is the user's
 	evaluator, err := policy.NewEvaluator(policy.DefaultChecks(), nil)
@@ -66,9 +70,12 @@ func TestConsolePod(t *testing.T) {
 // The console reads where the operator works, what the operator reads, and writes nothing.
 func TestConsoleRights(t *testing.T) {
 	for name, want := range map[string][]string{
-		"all namespaces":                    {"ClusterRole /cell-admin:cell-operator:cell-console"},
-		"own namespace":                     {"Role cell-admin/cell-console", "ClusterRole /cell-admin:cell-operator:cell-console"},
-		"several namespaces":                {"Role cell-admin/cell-console", "Role a/cell-console", "Role b/cell-console", "ClusterRole /cell-admin:cell-operator:cell-console"},
+		"all namespaces": {"ClusterRole /cell-admin:cell-operator:cell-console"},
+		"own namespace":  {"Role cell-admin/cell-console", "ClusterRole /cell-admin:cell-operator:cell-console"},
+		"several namespaces": {
+			"Role cell-admin/cell-console", "Role a/cell-console", "Role b/cell-console",
+			"ClusterRole /cell-admin:cell-operator:cell-console",
+		},
 		"all namespaces, no cluster rights": {"ClusterRole /cell-admin:cell-operator:cell-console"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -101,7 +101,8 @@ func TestPanelsHavePlaces(t *testing.T) {
 			assert.LessOrEqual(t, p.GridPos.X+p.GridPos.W, 24, "%s: %s", d.Title, p.Title)
 			for x := p.GridPos.X; x < p.GridPos.X+p.GridPos.W; x++ {
 				for y := p.GridPos.Y; y < p.GridPos.Y+p.GridPos.H; y++ {
-					assert.Empty(t, taken[[2]int{x, y}], "%s: %s is in the way of %s", d.Title, taken[[2]int{x, y}], p.Title)
+					assert.Empty(t, taken[[2]int{x, y}], "%s: %s is in the way of %s", d.Title,
+						taken[[2]int{x, y}], p.Title)
 					taken[[2]int{x, y}] = p.Title
 				}
 			}
@@ -123,7 +124,8 @@ func TestDashboards(t *testing.T) {
 					assert.NotEmpty(t, shown, "%s: %s shows no data at %s", d.Title, p.Title, at)
 				}
 				for _, series := range shown {
-					assert.False(t, series.name == "" && p.Type != "table", "%s: %s shows a series without a name", d.Title, p.Title)
+					assert.False(t, series.name == "" && p.Type != "table",
+						"%s: %s shows a series without a name", d.Title, p.Title)
 				}
 			}
 			clusters[p.Title] = p
@@ -146,7 +148,8 @@ func TestDashboards(t *testing.T) {
 
 	var alerts []string
 	for _, series := range clusters["Alerts"].evaluate(t, server, day.end, day.end, time.Minute) {
-		alerts = append(alerts, series.Metric.Get("alertname")+" "+series.Metric.Get("namespace")+"/"+series.Metric.Get("cluster"))
+		alerts = append(alerts,
+			series.Metric.Get("alertname")+" "+series.Metric.Get("namespace")+"/"+series.Metric.Get("cluster"))
 	}
 	slices.Sort(alerts)
 	assert.Equal(t, []string{"CellClusterDegraded shop/orders", "CellClusterMissingReplicas shop/orders"}, alerts)

@@ -35,10 +35,13 @@ func TestMonitoringInOneValue(t *testing.T) {
 		assert.Contains(t, m.text, "honorLabels: true")
 	}
 	assert.Contains(t, onlyOfKind(t, objects, "PodMonitor").text, "any: true")
-	assert.Contains(t, onlyOfKind(t, render(t, operatorChart, "{monitoring: {enabled: true}, namespaces: [shop, web]}"), "PodMonitor").text, `matchNames: ["shop","web"]`)
+	assert.Contains(t, onlyOfKind(t,
+		render(t, operatorChart, "{monitoring: {enabled: true}, namespaces: [shop, web]}"), "PodMonitor").text,
+		`matchNames: ["shop","web"]`)
 	for values, name := range map[string]string{
 		monitored: "monitoring.enabled",
-		"controllerManager: {metrics: {serviceMonitor: {enabled: true}}}": "controllerManager.metrics.serviceMonitor.enabled",
+		"controllerManager: {metrics: {serviceMonitor: " +
+			"{enabled: true}}}": "controllerManager.metrics.serviceMonitor.enabled",
 	} {
 		_, err := renderIn(environment{release: releases[operatorChart]}, operatorChart, values)
 		assert.ErrorContains(t, err, name+" needs the Prometheus operator, which is not installed; install it first")
@@ -52,14 +55,17 @@ func TestStoreMetricsAreScraped(t *testing.T) {
 	server := httptest.NewServer(launcher)
 	defer server.Close()
 	store := prometheus.NewRegistry()
-	sizes := prometheus.NewHistogram(prometheus.HistogramOpts{Name: "elasticell_cell_snapshot_size_bytes", Buckets: []float64{10}})
+	sizes := prometheus.NewHistogram(prometheus.HistogramOpts{
+		Name: "elasticell_cell_snapshot_size_bytes", Buckets: []float64{10},
+	})
 	store.MustRegister(sizes)
 	sizes.Observe(7)
 	require.NoError(t, push.New(server.URL, "elasticell").Grouping("instance", "demo-store-0").Gatherer(store).Push())
 
 	p, now := newPrometheus(t), time.Unix(0, 0)
 	p.scrape(t, launcher, now, map[string]string{"pod": "demo-store-0"})
-	found := p.query(t, `elasticell_cell_snapshot_size_bytes_bucket{pod="demo-store-0", le="10.0"}`, now, now, time.Minute)
+	found := p.query(t, `elasticell_cell_snapshot_size_bytes_bucket{pod="demo-store-0", le="10.0"}`, now,
+		now, time.Minute)
 	require.Len(t, found, 1)
 	assert.EqualValues(t, 1, found[0].Floats[0].F)
 }
@@ -137,7 +143,8 @@ func TestExpressionsMatchMetrics(t *testing.T) {
 				}
 			case *parser.AggregateExpr:
 				for _, label := range n.Grouping {
-					assert.True(t, label == "le" || slices.ContainsFunc(slices.Collect(maps.Values(exported)), func(have []string) bool { return slices.Contains(have, label) }),
+					assert.True(t, label == "le" || slices.ContainsFunc(slices.Collect(maps.Values(exported)),
+						func(have []string) bool { return slices.Contains(have, label) }),
 						"%s: no metric has the label %s", where, label)
 				}
 			}

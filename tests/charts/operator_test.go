@@ -38,7 +38,8 @@ func TestOperatorPodIsRestricted(t *testing.T) {
 	restricted := psaapi.LevelVersion{Level: psaapi.LevelRestricted, Version: psaapi.LatestVersion()}
 	for name, values := range map[string]string{
 		"default": "", "full": readTestdata(t, "cell-operator.full.yaml"),
-		"as helm --reuse-values of a release before these values has it": "{podSecurityContext: null, securityContext: null}",
+		"as helm --reuse-values of a release before these values has it": "{podSecurityContext: null, " +
+			"securityContext: null}",
 	} {
 		t.Run(name, func(t *testing.T) {
 			pod := renderDeployment(t, values).Spec.Template
@@ -95,12 +96,14 @@ scheduler: {create: true, nodeSelector: {disk: hdd}}
 	assert.Equal(t, "966367641", c.Env[0].Value, "GOMEMLIMIT")
 	assert.Equal(t, "mine", manager.Spec.ServiceAccountName)
 	assert.Equal(t, []corev1.LocalObjectReference{{Name: "registry"}}, scheduler.Spec.ImagePullSecrets)
-	assert.Regexp(t, "^registry.example.com/kube-scheduler:", scheduler.Spec.Containers[1].Image, "another registry is replaced")
+	assert.Regexp(t, "^registry.example.com/kube-scheduler:", scheduler.Spec.Containers[1].Image,
+		"another registry is replaced")
 	assert.Equal(t, map[string]string{"disk": "ssd"}, manager.Spec.NodeSelector)
 	assert.Equal(t, map[string]string{"disk": "hdd"}, scheduler.Spec.NodeSelector)
 	assert.Equal(t, "storage", scheduler.Labels["team"])
 	for _, o := range objects {
-		if !strings.HasPrefix(o.Name, "cellclusters.deepfabric.com") { // the objects in files have no labels of the release
+		// The objects in files have no labels of the release.
+		if !strings.HasPrefix(o.Name, "cellclusters.deepfabric.com") {
 			assert.Equal(t, "elasticell", o.Labels["app.kubernetes.io/part-of"], "%s", o)
 		}
 	}
@@ -129,18 +132,21 @@ func TestOperatorNotesShowCluster(t *testing.T) {
 }
 
 func TestServiceAccountAnnotations(t *testing.T) {
-	objects := render(t, operatorChart, `{controllerManager: {serviceAccountAnnotations: {a: of-operator}}, scheduler: {create: true, serviceAccountAnnotations: {a: of-scheduler}}}`)
+	objects := render(t, operatorChart, `{controllerManager: {serviceAccountAnnotations: {a: of-operator}}, `+
+		`scheduler: {create: true, serviceAccountAnnotations: {a: of-scheduler}}}`)
 	found := map[string]string{}
 	for _, o := range ofKind(objects, "ServiceAccount") {
 		found[o.Name] = o.Annotations["a"]
 	}
-	assert.Equal(t, map[string]string{"cell-controller-manager": "of-operator", "cell-scheduler": "of-scheduler"}, found)
+	assert.Equal(t, map[string]string{"cell-controller-manager": "of-operator", "cell-scheduler": "of-scheduler"},
+		found)
 }
 
 func TestOperatorDeployment(t *testing.T) {
 	d := renderDeployment(t, "")
 	assert.Subset(t, d.Spec.Template.Labels, d.Spec.Selector.MatchLabels)
-	assert.Equal(t, naming.OperatorName, d.Spec.Template.Labels[naming.LabelName], "the NetworkPolicies of clusters know the operator by this label")
+	assert.Equal(t, naming.OperatorName, d.Spec.Template.Labels[naming.LabelName],
+		"the NetworkPolicies of clusters know the operator by this label")
 	pod := d.Spec.Template.Spec
 	c := pod.Containers[0]
 	assert.Equal(t, []string{"/cell-controller-manager"}, c.Command)
@@ -211,7 +217,8 @@ func TestCRDIsPassedOnUnchanged(t *testing.T) {
 	kept := onlyOfKind(t, render(t, operatorChart, ""), "CustomResourceDefinition")
 	assert.Equal(t, generated, kept.text)
 	keep := map[string]string{
-		"argocd.argoproj.io/sync-options": "Prune=false,Delete=false", "helm.sh/resource-policy": "keep", "kustomize.toolkit.fluxcd.io/prune": "disabled",
+		"argocd.argoproj.io/sync-options": "Prune=false,Delete=false", "helm.sh/resource-policy": "keep",
+		"kustomize.toolkit.fluxcd.io/prune": "disabled",
 	}
 	assert.Subset(t, kept.Annotations, keep)
 
@@ -242,17 +249,20 @@ func TestDeletionProtection(t *testing.T) {
 		"values of a release before this one existed": {"", "deletionProtection: null", true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			files, err := renderIn(environment{release: releases[operatorChart], kubeVersion: test.kubeVersion}, operatorChart, test.values)
+			files, err := renderIn(environment{release: releases[operatorChart], kubeVersion: test.kubeVersion},
+				operatorChart, test.values)
 			require.NoError(t, err)
 			objects := parseObjects(t, "crd.yaml", files["crd.yaml"])
 			if test.there {
 				policy := onlyOfKind(t, objects, "ValidatingAdmissionPolicy")
-				binding := decode[admissionregistrationv1.ValidatingAdmissionPolicyBinding](t, onlyOfKind(t, objects, "ValidatingAdmissionPolicyBinding"))
+				binding := decode[admissionregistrationv1.ValidatingAdmissionPolicyBinding](t,
+					onlyOfKind(t, objects, "ValidatingAdmissionPolicyBinding"))
 				assert.Equal(t, policy.Name, binding.Spec.PolicyName)
 			} else {
 				assert.NotContains(t, files["crd.yaml"], "ValidatingAdmissionPolicy")
 			}
-			assert.Equal(t, test.kubeVersion == "v1.29.9", strings.Contains(files["NOTES.txt"], "deletionProtection needs Kubernetes 1.30"))
+			assert.Equal(t, test.kubeVersion == "v1.29.9",
+				strings.Contains(files["NOTES.txt"], "deletionProtection needs Kubernetes 1.30"))
 		})
 	}
 }
@@ -308,5 +318,6 @@ clusterPermissions: {nodes: false, persistentvolumes: false, storageclasses: fal
 	for _, o := range objects {
 		assert.Equal(t, "cell-admin", o.Namespace, "%s is outside of the namespace", o)
 	}
-	assert.Contains(t, containerArgs(decode[appsv1.Deployment](t, onlyOfKind(t, objects, "Deployment"))), "--cluster-resources=false")
+	assert.Contains(t, containerArgs(decode[appsv1.Deployment](t, onlyOfKind(t, objects, "Deployment"))),
+		"--cluster-resources=false")
 }

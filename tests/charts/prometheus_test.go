@@ -73,7 +73,8 @@ func (p *prometheusServer) load(t *testing.T, series ...string) {
 		require.NoError(t, err, text)
 		for i, v := range values {
 			if !v.Omitted {
-				_, err := appender.Append(0, name, 0, int64(i)*time.Minute.Milliseconds(), v.Value, nil, nil, storage.AppendV2Options{})
+				_, err := appender.Append(0, name, 0, int64(i)*time.Minute.Milliseconds(), v.Value, nil, nil,
+					storage.AppendV2Options{})
 				require.NoError(t, err, text)
 			}
 		}
@@ -88,7 +89,8 @@ func (p *prometheusServer) scrape(t *testing.T, target http.Handler, at time.Tim
 	response := httptest.NewRecorder()
 	target.ServeHTTP(response, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	require.Equal(t, http.StatusOK, response.Code)
-	lines, err := textparse.New(response.Body.Bytes(), response.Header().Get("Content-Type"), nil, textparse.ParserOptions{})
+	lines, err := textparse.New(response.Body.Bytes(), response.Header().Get("Content-Type"), nil,
+		textparse.ParserOptions{})
 	require.NoError(t, err)
 	appender := p.storage.AppenderV2(t.Context())
 	for {

@@ -16,23 +16,27 @@ import (
 
 // scopeValues are values that give the operator different roles.
 var scopeValues = map[string]string{
-	"all namespaces":                    "",
-	"own namespace":                     "clusterScoped: false",
-	"several namespaces":                "namespaces: [a, b]",
-	"all namespaces, no cluster rights": "clusterPermissions: {nodes: false, persistentvolumes: false, storageclasses: false}",
+	"all namespaces":     "",
+	"own namespace":      "clusterScoped: false",
+	"several namespaces": "namespaces: [a, b]",
+	"all namespaces, no cluster rights": "clusterPermissions: {nodes: false, persistentvolumes: false, " +
+		"storageclasses: false}",
 }
 
 // renderWithoutUserRoles renders the chart without the ClusterRoles for users.
 func renderWithoutUserRoles(t *testing.T, values string) []object {
 	t.Helper()
-	return slices.DeleteFunc(render(t, operatorChart, values), func(o object) bool { return len(aggregateTargets(o)) > 0 })
+	return slices.DeleteFunc(render(t, operatorChart, values), func(o object) bool {
+		return len(aggregateTargets(o)) > 0
+	})
 }
 
 // aggregateTargets returns the built-in roles to which a role is aggregated.
 func aggregateTargets(o object) []string {
 	var to []string
 	for label, value := range o.Labels {
-		if role, found := strings.CutPrefix(label, "rbac.authorization.k8s.io/aggregate-to-"); found && value == "true" {
+		role, found := strings.CutPrefix(label, "rbac.authorization.k8s.io/aggregate-to-")
+		if found && value == "true" {
 			to = append(to, role)
 		}
 	}
@@ -83,7 +87,8 @@ func TestUserRoles(t *testing.T) {
 
 // A release from before this value existed is upgraded with its old values.
 func TestUserRolesWithoutValue(t *testing.T) {
-	assert.NotEmpty(t, slices.DeleteFunc(render(t, operatorChart, "rbac: {aggregateRoles: null}"), func(o object) bool { return len(aggregateTargets(o)) == 0 }))
+	assert.NotEmpty(t, slices.DeleteFunc(render(t, operatorChart, "rbac: {aggregateRoles: null}"),
+		func(o object) bool { return len(aggregateTargets(o)) == 0 }))
 }
 
 // allRules returns the rules of all Roles and ClusterRoles.
@@ -155,9 +160,11 @@ func TestExactRights(t *testing.T) {
 	objects := renderWithoutUserRoles(t, "clusterScoped: false")
 	for name, want := range map[string][]string{
 		"cell-controller-manager": {
-			"deepfabric.com/cellclusters list,watch", "deepfabric.com/cellclusters/status update", "deepfabric.com/cellclusters/finalizers update",
+			"deepfabric.com/cellclusters list,watch", "deepfabric.com/cellclusters/status update",
+			"deepfabric.com/cellclusters/finalizers update",
 			"services" + whole, "configmaps" + whole, "apps/statefulsets" + whole, "apps/deployments" + whole,
-			"policy/poddisruptionbudgets" + whole, "autoscaling/horizontalpodautoscalers" + whole, "networking.k8s.io/networkpolicies" + whole,
+			"policy/poddisruptionbudgets" + whole, "autoscaling/horizontalpodautoscalers" + whole,
+			"networking.k8s.io/networkpolicies" + whole,
 			"pods get,list,watch,patch,delete", "persistentvolumeclaims get,list,watch,patch,delete",
 			"events list,create,patch",
 		},
@@ -172,7 +179,8 @@ func TestExactRights(t *testing.T) {
 		}
 	}
 	require.Len(t, ofKind(objects, "Role"), 2)
-	assert.ElementsMatch(t, []string{"nodes list,watch", "persistentvolumes list,watch,patch", "storage.k8s.io/storageclasses list,watch"},
+	assert.ElementsMatch(t,
+		[]string{"nodes list,watch", "persistentvolumes list,watch,patch", "storage.k8s.io/storageclasses list,watch"},
 		listRights(decode[rbacv1.ClusterRole](t, onlyOfKind(t, objects, "ClusterRole")).Rules))
 
 	scheduler := schedulerObjects(t, "")
@@ -180,14 +188,16 @@ func TestExactRights(t *testing.T) {
 		"deepfabric.com/cellclusters list,watch", "nodes list,watch", "pods list,watch",
 		"persistentvolumeclaims list,watch", "persistentvolumes list,watch",
 	}, listRights(decode[rbacv1.ClusterRole](t, onlyOfKind(t, scheduler, "ClusterRole")).Rules))
-	assert.ElementsMatch(t, []string{"coordination.k8s.io/leases create", "coordination.k8s.io/leases/cell-scheduler get,update"},
+	assert.ElementsMatch(t,
+		[]string{"coordination.k8s.io/leases create", "coordination.k8s.io/leases/cell-scheduler get,update"},
 		listRights(decode[rbacv1.Role](t, onlyOfKind(t, scheduler, "Role")).Rules))
 }
 
 // TestRightsDoNotDependOnMode checks that the rights in a namespace are the same whether a Role or a
 // ClusterRole grants them.
 func TestRightsDoNotDependOnMode(t *testing.T) {
-	inAll := decode[rbacv1.ClusterRole](t, onlyOfKind(t, renderWithoutUserRoles(t, scopeValues["all namespaces, no cluster rights"]), "ClusterRole"))
+	inAll := decode[rbacv1.ClusterRole](t,
+		onlyOfKind(t, renderWithoutUserRoles(t, scopeValues["all namespaces, no cluster rights"]), "ClusterRole"))
 	for _, o := range ofKind(render(t, operatorChart, scopeValues["several namespaces"]), "Role") {
 		if o.Name == "cell-controller-manager" {
 			assert.Equal(t, inAll.Rules, decode[rbacv1.Role](t, o).Rules, o.Namespace)

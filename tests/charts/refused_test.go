@@ -22,97 +22,245 @@ func TestRefusedValues(t *testing.T) {
 		want          []string // what the message must contain
 	}{
 		// Unknown values at each level, and values that only the original chart had.
-		{clusterChart, "nonsense: 1", []string{"'nonsense' not allowed"}},
-		{clusterChart, "{discovery: {image: x}, rbac: {create: true}, metaInstance: x}", []string{"'discovery'", "'rbac'", "'metaInstance'", "not allowed"}},
-		{clusterChart, "pd: {replica: 3}", []string{"/pd", "'replica' not allowed"}},
-		{clusterChart, "pd: {config: {logLevel: info}}", []string{"/pd/config", "'logLevel' not allowed"}},
-		{clusterChart, "pd: {config: {limits: {leaders: 1}}}", []string{"/pd/config/limits", "'leaders'"}},
-		{clusterChart, "pd: {resources: {storage: 1Gi}}", []string{"/pd/resources", "'storage'"}},
-		{clusterChart, "pd: {resources: {requests: {disk: 1Gi}}}", []string{"/pd/resources/requests", "'disk'"}},
-		{clusterChart, "pd: {failover: {enable: true}}", []string{"/pd/failover", "'enable'"}},
-		{clusterChart, "store: {service: {type: NodePort}}", []string{"/store", "'service'"}},
-		{clusterChart, "store: {defaultcfBlockCacheSize: 1GB}", []string{"/store", "'defaultcfBlockCacheSize'"}},
-		{clusterChart, "store: {initialCells: {count: 8}}", []string{"/store", "'initialCells' not allowed"}},
-		{clusterChart, "store: {locationLabels: {region: x}}", []string{"/store/locationLabels", "'region'"}},
-		{clusterChart, "proxy: {storageClassName: x}", []string{"/proxy", "'storageClassName'"}},
-		{clusterChart, "proxy: {resources: {requests: {storage: 1Gi}}}", []string{"/proxy/resources/requests", "'storage'"}},
-		{clusterChart, "proxy: {service: {exposeStatus: true}}", []string{"/proxy/service", "'exposeStatus'"}},
-		{clusterChart, "proxy: {autoscaling: {maxReplicas: 3, target: 80}}", []string{"/proxy/autoscaling", "'target'"}},
-		{clusterChart, "services: [{name: pd, port: 1}]", []string{"/services/0", "'port'"}},
-		{operatorChart, "scheduler: {image: x}", []string{"/scheduler", "'image' not allowed"}},
-		{operatorChart, "controllerManager: {replica: 1}", []string{"/controllerManager", "'replica'"}},
-		{operatorChart, "controllerManager: {leaderElection: {enable: false}}", []string{"/controllerManager/leaderElection", "'enable'"}},
-		{operatorChart, "controllerManager: {metrics: {serviceMonitor: {enable: true}}}", []string{"/metrics/serviceMonitor", "'enable'"}},
-		{operatorChart, "clusterPermissions: {secrets: true}", []string{"/clusterPermissions", "'secrets'"}},
-		{operatorChart, "crds: {upgrade: true}", []string{"/crds", "'upgrade'"}},
-		{operatorChart, "rbac: {wildcard: true}", []string{"/rbac", "'wildcard'"}},
+		{chart: clusterChart, values: "nonsense: 1", want: []string{"'nonsense' not allowed"}},
+		{
+			chart: clusterChart, values: "{discovery: {image: x}, rbac: {create: true}, metaInstance: x}",
+			want: []string{"'discovery'", "'rbac'", "'metaInstance'", "not allowed"},
+		},
+		{chart: clusterChart, values: "pd: {replica: 3}", want: []string{"/pd", "'replica' not allowed"}},
+		{
+			chart: clusterChart, values: "pd: {config: {logLevel: info}}",
+			want: []string{"/pd/config", "'logLevel' not allowed"},
+		},
+		{
+			chart: clusterChart, values: "pd: {config: {limits: {leaders: 1}}}",
+			want: []string{"/pd/config/limits", "'leaders'"},
+		},
+		{chart: clusterChart, values: "pd: {resources: {storage: 1Gi}}", want: []string{"/pd/resources", "'storage'"}},
+		{
+			chart: clusterChart, values: "pd: {resources: {requests: {disk: 1Gi}}}",
+			want: []string{"/pd/resources/requests", "'disk'"},
+		},
+		{chart: clusterChart, values: "pd: {failover: {enable: true}}", want: []string{"/pd/failover", "'enable'"}},
+		{chart: clusterChart, values: "store: {service: {type: NodePort}}", want: []string{"/store", "'service'"}},
+		{
+			chart: clusterChart, values: "store: {defaultcfBlockCacheSize: 1GB}",
+			want: []string{"/store", "'defaultcfBlockCacheSize'"},
+		},
+		{
+			chart: clusterChart, values: "store: {initialCells: {count: 8}}",
+			want: []string{"/store", "'initialCells' not allowed"},
+		},
+		{
+			chart: clusterChart, values: "store: {locationLabels: {region: x}}",
+			want: []string{"/store/locationLabels", "'region'"},
+		},
+		{chart: clusterChart, values: "proxy: {storageClassName: x}", want: []string{"/proxy", "'storageClassName'"}},
+		{
+			chart: clusterChart, values: "proxy: {resources: {requests: {storage: 1Gi}}}",
+			want: []string{"/proxy/resources/requests", "'storage'"},
+		},
+		{
+			chart: clusterChart, values: "proxy: {service: {exposeStatus: true}}",
+			want: []string{"/proxy/service", "'exposeStatus'"},
+		},
+		{
+			chart: clusterChart, values: "proxy: {autoscaling: {maxReplicas: 3, target: 80}}",
+			want: []string{"/proxy/autoscaling", "'target'"},
+		},
+		{chart: clusterChart, values: "services: [{name: pd, port: 1}]", want: []string{"/services/0", "'port'"}},
+		{chart: operatorChart, values: "scheduler: {image: x}", want: []string{"/scheduler", "'image' not allowed"}},
+		{
+			chart: operatorChart, values: "controllerManager: {replica: 1}",
+			want: []string{"/controllerManager", "'replica'"},
+		},
+		{
+			chart: operatorChart, values: "controllerManager: {leaderElection: {enable: false}}",
+			want: []string{"/controllerManager/leaderElection", "'enable'"},
+		},
+		{
+			chart: operatorChart, values: "controllerManager: {metrics: {serviceMonitor: {enable: true}}}",
+			want: []string{"/metrics/serviceMonitor", "'enable'"},
+		},
+		{
+			chart: operatorChart, values: "clusterPermissions: {secrets: true}",
+			want: []string{"/clusterPermissions", "'secrets'"},
+		},
+		{chart: operatorChart, values: "crds: {upgrade: true}", want: []string{"/crds", "'upgrade'"}},
+		{chart: operatorChart, values: "rbac: {wildcard: true}", want: []string{"/rbac", "'wildcard'"}},
 
 		// Numbers that are out of range.
-		{clusterChart, "pd: {replicas: 0}", []string{"/pd/replicas", "got 0, want 1"}},
-		{clusterChart, "pd: {replicas: 2.5}", []string{"/pd/replicas", "want integer"}},
-		{clusterChart, "pd: {replicas: three}", []string{"/pd/replicas", "got string"}},
-		{clusterChart, "pd: {replicas: null}", []string{"/pd", "missing property 'replicas'"}},
-		{clusterChart, "pd: {maxReplicas: 0}", []string{"/pd/maxReplicas"}},
-		{clusterChart, "store: {replicas: 0}", []string{"/store/replicas", "got 0, want 1"}},
-		{clusterChart, "proxy: {replicas: -1}", []string{"/proxy/replicas"}},
-		{clusterChart, "proxy: {service: {nodePort: 70000}}", []string{"/proxy/service/nodePort"}},
-		{clusterChart, "proxy: {autoscaling: {minReplicas: 1}}", []string{"/proxy/autoscaling", "missing property 'maxReplicas'"}},
-		{clusterChart, "store: {terminationGracePeriodSeconds: 0}", []string{"/store/terminationGracePeriodSeconds"}},
-		{operatorChart, "controllerManager: {replicas: -1}", []string{"/controllerManager/replicas"}},
-		{operatorChart, "controllerManager: {logLevel: 11}", []string{"/controllerManager/logLevel"}},
-		{operatorChart, "controllerManager: {workers: 0}", []string{"/controllerManager/workers"}},
-		{operatorChart, "controllerManager: {metrics: {port: 80}}", []string{"/controllerManager/metrics/port"}},
+		{chart: clusterChart, values: "pd: {replicas: 0}", want: []string{"/pd/replicas", "got 0, want 1"}},
+		{chart: clusterChart, values: "pd: {replicas: 2.5}", want: []string{"/pd/replicas", "want integer"}},
+		{chart: clusterChart, values: "pd: {replicas: three}", want: []string{"/pd/replicas", "got string"}},
+		{chart: clusterChart, values: "pd: {replicas: null}", want: []string{"/pd", "missing property 'replicas'"}},
+		{chart: clusterChart, values: "pd: {maxReplicas: 0}", want: []string{"/pd/maxReplicas"}},
+		{chart: clusterChart, values: "store: {replicas: 0}", want: []string{"/store/replicas", "got 0, want 1"}},
+		{chart: clusterChart, values: "proxy: {replicas: -1}", want: []string{"/proxy/replicas"}},
+		{chart: clusterChart, values: "proxy: {service: {nodePort: 70000}}", want: []string{"/proxy/service/nodePort"}},
+		{
+			chart: clusterChart, values: "proxy: {autoscaling: {minReplicas: 1}}",
+			want: []string{"/proxy/autoscaling", "missing property 'maxReplicas'"},
+		},
+		{
+			chart: clusterChart, values: "store: {terminationGracePeriodSeconds: 0}",
+			want: []string{"/store/terminationGracePeriodSeconds"},
+		},
+		{
+			chart: operatorChart, values: "controllerManager: {replicas: -1}",
+			want: []string{"/controllerManager/replicas"},
+		},
+		{
+			chart: operatorChart, values: "controllerManager: {logLevel: 11}",
+			want: []string{"/controllerManager/logLevel"},
+		},
+		{chart: operatorChart, values: "controllerManager: {workers: 0}", want: []string{"/controllerManager/workers"}},
+		{
+			chart: operatorChart, values: "controllerManager: {metrics: {port: 80}}",
+			want: []string{"/controllerManager/metrics/port"},
+		},
 
 		// Invalid words and names.
-		{clusterChart, "pd: {imagePullPolicy: Sometimes}", []string{"/pd/imagePullPolicy", "'IfNotPresent'"}},
-		{clusterChart, "pd: {logLevel: loud}", []string{"/pd/logLevel", "'debug'"}},
-		{clusterChart, "pvReclaimPolicy: Keep", []string{"/pvReclaimPolicy", "'Retain'"}},
-		{clusterChart, "services: [{name: tikv}]", []string{"/services/0/name", "'pd'"}},
-		{clusterChart, "services: [{name: pd, type: ExternalName}]", []string{"/services/0/type", "'ClusterIP'"}},
-		{clusterChart, "proxy: {service: {type: Nodeport}}", []string{"/proxy/service/type", "'NodePort'"}},
-		{clusterChart, "proxy: {config: {workerCount: 3}}", []string{"/proxy/config/workerCount"}},
-		{clusterChart, "clusterName: Demo_1", []string{"/clusterName"}},
-		{clusterChart, "clusterName: 1demo", []string{"/clusterName"}},
-		{clusterChart, "clusterName: " + strings.Repeat("a", 41), []string{"/clusterName", "40"}},
-		{operatorChart, "imagePullPolicy: ifnotpresent", []string{"/imagePullPolicy"}},
-		{operatorChart, "namespaces: [Team_A]", []string{"/namespaces/0"}},
-		{operatorChart, "namespaces: [a, a]", []string{"/namespaces", "equal"}},
-		{operatorChart, "controllerManager: {extraArgs: [workers=3]}", []string{"/controllerManager/extraArgs/0"}},
+		{
+			chart: clusterChart, values: "pd: {imagePullPolicy: Sometimes}",
+			want: []string{"/pd/imagePullPolicy", "'IfNotPresent'"},
+		},
+		{chart: clusterChart, values: "pd: {logLevel: loud}", want: []string{"/pd/logLevel", "'debug'"}},
+		{chart: clusterChart, values: "pvReclaimPolicy: Keep", want: []string{"/pvReclaimPolicy", "'Retain'"}},
+		{chart: clusterChart, values: "services: [{name: tikv}]", want: []string{"/services/0/name", "'pd'"}},
+		{
+			chart: clusterChart, values: "services: [{name: pd, type: ExternalName}]",
+			want: []string{"/services/0/type", "'ClusterIP'"},
+		},
+		{
+			chart: clusterChart, values: "proxy: {service: {type: Nodeport}}",
+			want: []string{"/proxy/service/type", "'NodePort'"},
+		},
+		{chart: clusterChart, values: "proxy: {config: {workerCount: 3}}", want: []string{"/proxy/config/workerCount"}},
+		{chart: clusterChart, values: "clusterName: Demo_1", want: []string{"/clusterName"}},
+		{chart: clusterChart, values: "clusterName: 1demo", want: []string{"/clusterName"}},
+		{chart: clusterChart, values: "clusterName: " + strings.Repeat("a", 41), want: []string{"/clusterName", "40"}},
+		{chart: operatorChart, values: "imagePullPolicy: ifnotpresent", want: []string{"/imagePullPolicy"}},
+		{chart: operatorChart, values: "namespaces: [Team_A]", want: []string{"/namespaces/0"}},
+		{chart: operatorChart, values: "namespaces: [a, a]", want: []string{"/namespaces", "equal"}},
+		{
+			chart: operatorChart, values: "controllerManager: {extraArgs: [workers=3]}",
+			want: []string{"/controllerManager/extraArgs/0"},
+		},
 
 		// Missing images, and quantities and durations that cannot be parsed.
-		{clusterChart, "pd: {image: ''}", []string{"/pd/image"}},
-		{clusterChart, "store: {image: {name: x}}", []string{"/store/image", "'name' not allowed"}},
-		{clusterChart, "proxy: {image: 'a b'}", []string{"/proxy/image"}},
-		{operatorChart, "operatorImage: 'a b'", []string{"/operatorImage"}},
-		{clusterChart, "pd: {resources: {requests: {storage: 1GB}}}", []string{"/pd/resources/requests/storage", "'1GB'"}},
-		{clusterChart, "store: {resources: {limits: {memory: lots}}}", []string{"/store/resources/limits/memory", "'lots'"}},
-		{clusterChart, "store: {resources: {limits: {cpu: -1}}}", []string{"/store/resources/limits/cpu"}},
-		{clusterChart, "pd: {maxStoreDownTime: 1 hour}", []string{"/pd/maxStoreDownTime", "'1 hour'"}},
-		{clusterChart, "pd: {maxStoreDownTime: 60}", []string{"/pd/maxStoreDownTime", "want string"}},
-		{clusterChart, "store: {evictLeaderTimeout: -5m}", []string{"/store/evictLeaderTimeout"}},
-		{operatorChart, "controllerManager: {resources: {limits: {memory: 1Zi}}}", []string{"/controllerManager/resources/limits/memory"}},
-		{operatorChart, "controllerManager: {leaderElection: {leaseDuration: 15}}", []string{"/controllerManager/leaderElection/leaseDuration"}},
+		{chart: clusterChart, values: "pd: {image: ''}", want: []string{"/pd/image"}},
+		{
+			chart: clusterChart, values: "store: {image: {name: x}}",
+			want: []string{"/store/image", "'name' not allowed"},
+		},
+		{chart: clusterChart, values: "proxy: {image: 'a b'}", want: []string{"/proxy/image"}},
+		{chart: operatorChart, values: "operatorImage: 'a b'", want: []string{"/operatorImage"}},
+		{
+			chart: clusterChart, values: "pd: {resources: {requests: {storage: 1GB}}}",
+			want: []string{"/pd/resources/requests/storage", "'1GB'"},
+		},
+		{
+			chart: clusterChart, values: "store: {resources: {limits: {memory: lots}}}",
+			want: []string{"/store/resources/limits/memory", "'lots'"},
+		},
+		{
+			chart: clusterChart, values: "store: {resources: {limits: {cpu: -1}}}",
+			want: []string{"/store/resources/limits/cpu"},
+		},
+		{
+			chart: clusterChart, values: "pd: {maxStoreDownTime: 1 hour}",
+			want: []string{"/pd/maxStoreDownTime", "'1 hour'"},
+		},
+		{
+			chart: clusterChart, values: "pd: {maxStoreDownTime: 60}",
+			want: []string{"/pd/maxStoreDownTime", "want string"},
+		},
+		{chart: clusterChart, values: "store: {evictLeaderTimeout: -5m}", want: []string{"/store/evictLeaderTimeout"}},
+		{
+			chart: operatorChart, values: "controllerManager: {resources: {limits: {memory: 1Zi}}}",
+			want: []string{"/controllerManager/resources/limits/memory"},
+		},
+		{
+			chart: operatorChart, values: "controllerManager: {leaderElection: {leaseDuration: 15}}",
+			want: []string{"/controllerManager/leaderElection/leaseDuration"},
+		},
 
 		// Invalid combinations, which the templates refuse.
-		{operatorChart, "controllerManager: {leaderElection: {enabled: false}}", []string{"controllerManager.leaderElection.enabled", "set it to true, or controllerManager.replicas to 1"}},
-		{operatorChart, "controllerManager: {metrics: {service: {enabled: false}, serviceMonitor: {enabled: true}}}", []string{"set controllerManager.metrics.service.enabled to true"}},
-		{operatorChart, "controllerManager: {pprof: {enabled: true, port: 8080}}", []string{"controllerManager.pprof.port"}},
-		{operatorChart, "clusterPermissions: {nodes: false}", []string{"set all three to true, or all three to false"}},
+		{
+			chart: operatorChart, values: "controllerManager: {leaderElection: {enabled: false}}",
+			want: []string{
+				"controllerManager.leaderElection.enabled", "set it to true, or controllerManager.replicas to 1",
+			},
+		},
+		{
+			chart:  operatorChart,
+			values: "controllerManager: {metrics: {service: {enabled: false}, serviceMonitor: {enabled: true}}}",
+			want:   []string{"set controllerManager.metrics.service.enabled to true"},
+		},
+		{
+			chart: operatorChart, values: "controllerManager: {pprof: {enabled: true, port: 8080}}",
+			want: []string{"controllerManager.pprof.port"},
+		},
+		{
+			chart: operatorChart, values: "clusterPermissions: {nodes: false}",
+			want: []string{"set all three to true, or all three to false"},
+		},
 
 		// Two names of one setting that contradict each other, and labels that the charts need themselves.
-		{clusterChart, "pd: {podAnnotations: {a: b}, annotations: {a: c}}", []string{"pd.podAnnotations and pd.annotations mean the same but differ", "remove one"}},
-		{clusterChart, "proxy: {podLabels: {a: b}, labels: {a: c}}", []string{"proxy.podLabels and proxy.labels"}},
-		{clusterChart, "store: {image: {pullPolicy: Never}, imagePullPolicy: Always}", []string{"store.image.pullPolicy and store.imagePullPolicy"}},
-		{clusterChart, "commonLabels: {app.kubernetes.io/name: mine}", []string{"/commonLabels/app.kubernetes.io"}},
-		{operatorChart, "{image: {tag: v2}, operatorImage: mine:v1}", []string{"image and operatorImage mean the same but differ", "remove one"}},
-		{operatorChart, "{image: {pullPolicy: Never}, imagePullPolicy: Always}", []string{"image.pullPolicy and imagePullPolicy"}},
-		{operatorChart, "{serviceAccount: {name: a}, controllerManager: {serviceAccount: b}}", []string{"serviceAccount.name and controllerManager.serviceAccount"}},
-		{operatorChart, "{resources: {limits: {cpu: 1}}, controllerManager: {resources: {limits: {cpu: 2}}}}", []string{"resources and controllerManager.resources", "remove one"}},
-		{operatorChart, "monitoring: {enabled: true, stack: true}", []string{"monitoring.enabled", "monitoring.stack", "set one of them to false"}},
-		{operatorChart, "{monitoring: {stack: true}, rbac: {create: false}}", []string{"monitoring.stack needs roles", "set rbac.create to true"}},
-		{operatorChart, "monitoring: {stack: true, prometheus: {storage: {storageClassName: fast}}}", []string{"set monitoring.prometheus.storage.size"}},
-		{operatorChart, "monitoring: {stack: true, prometheus: null}", []string{"--reset-then-reuse-values"}},
-		{operatorChart, "commonLabels: {app.kubernetes.io/component: mine}", []string{"/commonLabels/app.kubernetes.io"}},
+		{
+			chart: clusterChart, values: "pd: {podAnnotations: {a: b}, annotations: {a: c}}",
+			want: []string{"pd.podAnnotations and pd.annotations mean the same but differ", "remove one"},
+		},
+		{
+			chart: clusterChart, values: "proxy: {podLabels: {a: b}, labels: {a: c}}",
+			want: []string{"proxy.podLabels and proxy.labels"},
+		},
+		{
+			chart: clusterChart, values: "store: {image: {pullPolicy: Never}, imagePullPolicy: Always}",
+			want: []string{"store.image.pullPolicy and store.imagePullPolicy"},
+		},
+		{
+			chart: clusterChart, values: "commonLabels: {app.kubernetes.io/name: mine}",
+			want: []string{"/commonLabels/app.kubernetes.io"},
+		},
+		{
+			chart: operatorChart, values: "{image: {tag: v2}, operatorImage: mine:v1}",
+			want: []string{"image and operatorImage mean the same but differ", "remove one"},
+		},
+		{
+			chart: operatorChart, values: "{image: {pullPolicy: Never}, imagePullPolicy: Always}",
+			want: []string{"image.pullPolicy and imagePullPolicy"},
+		},
+		{
+			chart: operatorChart, values: "{serviceAccount: {name: a}, controllerManager: {serviceAccount: b}}",
+			want: []string{"serviceAccount.name and controllerManager.serviceAccount"},
+		},
+		{
+			chart:  operatorChart,
+			values: "{resources: {limits: {cpu: 1}}, controllerManager: {resources: {limits: {cpu: 2}}}}",
+			want:   []string{"resources and controllerManager.resources", "remove one"},
+		},
+		{
+			chart: operatorChart, values: "monitoring: {enabled: true, stack: true}",
+			want: []string{"monitoring.enabled", "monitoring.stack", "set one of them to false"},
+		},
+		{
+			chart: operatorChart, values: "{monitoring: {stack: true}, rbac: {create: false}}",
+			want: []string{"monitoring.stack needs roles", "set rbac.create to true"},
+		},
+		{
+			chart: operatorChart, values: "monitoring: {stack: true, prometheus: {storage: {storageClassName: fast}}}",
+			want: []string{"set monitoring.prometheus.storage.size"},
+		},
+		{
+			chart: operatorChart, values: "monitoring: {stack: true, prometheus: null}",
+			want: []string{"--reset-then-reuse-values"},
+		},
+		{
+			chart: operatorChart, values: "commonLabels: {app.kubernetes.io/component: mine}",
+			want: []string{"/commonLabels/app.kubernetes.io"},
+		},
 	}
 	for _, c := range cases {
 		t.Run(c.chart+"/"+c.values, func(t *testing.T) {

@@ -58,7 +58,9 @@ func argoReleases(t *testing.T, objects []object) (out []sampleRelease) {
 		s := decode[application](t, o).Spec
 		values, err := yaml.Marshal(s.Source.Helm.ValuesObject)
 		require.NoError(t, err)
-		out = append(out, sampleRelease{s.Source.Path, s.Source.Helm.ReleaseName, s.Destination.Namespace, string(values)})
+		out = append(out, sampleRelease{
+			s.Source.Path, s.Source.Helm.ReleaseName, s.Destination.Namespace, string(values),
+		})
 	}
 	return out
 }
@@ -78,7 +80,9 @@ func fluxReleases(t *testing.T, objects []object) (out []sampleRelease) {
 
 // TestGitOpsSamples renders the charts as Flux and Argo CD would for the samples.
 func TestGitOpsSamples(t *testing.T) {
-	for file, releasesOf := range map[string]func(*testing.T, []object) []sampleRelease{"flux.yaml": fluxReleases, "argo-cd.yaml": argoReleases} {
+	for file, releasesOf := range map[string]func(*testing.T, []object) []sampleRelease{
+		"flux.yaml": fluxReleases, "argo-cd.yaml": argoReleases,
+	} {
 		t.Run(file, func(t *testing.T) {
 			text := readFile(t, filepath.Join("..", "..", "docs", "samples", file))
 			found := releasesOf(t, parseObjects(t, file, text))
@@ -86,7 +90,9 @@ func TestGitOpsSamples(t *testing.T) {
 			for i, chart := range []string{operatorChart, clusterChart} {
 				r := found[i]
 				require.Equal(t, "charts/"+chart, r.chart)
-				files, err := renderIn(environment{release: common.ReleaseOptions{Name: r.name, Namespace: r.namespace, IsInstall: true}}, chart, r.values)
+				files, err := renderIn(environment{
+					release: common.ReleaseOptions{Name: r.name, Namespace: r.namespace, IsInstall: true},
+				}, chart, r.values)
 				require.NoError(t, err)
 				if chart == operatorChart {
 					assert.Contains(t, files["controller-manager.yaml"], "registry.example.com/cell-operator:v")

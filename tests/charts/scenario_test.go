@@ -45,8 +45,14 @@ func simulateLostStore(t *testing.T, server *prometheusServer) period {
 	start := time.Date(2026, 3, 1, 21, 0, 0, 0, time.UTC)
 	p := period{start, start.Add(5*time.Hour + 15*time.Minute), start.Add(6 * time.Hour)}
 	clusters := []*cluster{
-		{NamespacedName: types.NamespacedName{Namespace: "shop", Name: "orders"}, stores: 4, cells: 48, requests: 3000, loses: true},
-		{NamespacedName: types.NamespacedName{Namespace: "web", Name: "sessions"}, stores: 3, cells: 12, requests: 1200},
+		{
+			NamespacedName: types.NamespacedName{Namespace: "shop", Name: "orders"}, stores: 4, cells: 48,
+			requests: 3000, loses: true,
+		},
+		{
+			NamespacedName: types.NamespacedName{Namespace: "web", Name: "sessions"}, stores: 3, cells: 12,
+			requests: 1200,
+		},
 	}
 	now := start
 	operator := newSimulatedOperator(clusters, p, &now)
@@ -57,7 +63,9 @@ func simulateLostStore(t *testing.T, server *prometheusServer) period {
 		})
 		for _, c := range clusters {
 			c.traffic.serve(c.requestsAt(now), c.loses && now.Equal(p.lost))
-			server.scrape(t, &c.traffic, now, map[string]string{"cluster_namespace": c.Namespace, "cluster": c.Name, "pod": c.Name + "-proxy-0"})
+			server.scrape(t, &c.traffic, now, map[string]string{
+				"cluster_namespace": c.Namespace, "cluster": c.Name, "pod": c.Name + "-proxy-0",
+			})
 		}
 		server.evaluateAlerts(t, now)
 	}
@@ -97,7 +105,8 @@ func (r *traffic) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	for _, le := range []string{"3", "10", "+Inf"} {
 		fmt.Fprintf(w, "%s_bucket{command=\"get\",le=%q} %v\n", name, le, r.fast+r.slow)
 	}
-	fmt.Fprintf(w, "%s_count{command=\"get\"} %v\ncell_gateway_errors_total{command=\"get\"} %v\n", name, r.fast+r.slow, r.errors)
+	fmt.Fprintf(w, "%s_count{command=\"get\"} %v\ncell_gateway_errors_total{command=\"get\"} %v\n",
+		name, r.fast+r.slow, r.errors)
 }
 
 // simulatedOperator exports the metrics of the operator that leads.
@@ -185,7 +194,8 @@ func (o *simulatedOperator) status(c *cluster) *v1alpha1.CellCluster {
 	s.Status.PD.ReadyReplicas, s.Status.Store.ReadyReplicas, s.Status.Proxy.ReadyReplicas = 3, ready, proxies
 	s.Status.Phase = v1alpha1.PhaseNormal
 	s.Status.Conditions = []metav1.Condition{
-		{Type: v1alpha1.ConditionAvailable, Status: metav1.ConditionTrue}, {Type: v1alpha1.ConditionDegraded, Status: degraded},
+		{Type: v1alpha1.ConditionAvailable, Status: metav1.ConditionTrue},
+		{Type: v1alpha1.ConditionDegraded, Status: degraded},
 	}
 	return s
 }
@@ -193,7 +203,9 @@ func (o *simulatedOperator) status(c *cluster) *v1alpha1.CellCluster {
 // askPD returns what the PD of a cluster answers. The lost store stays in its list.
 func (o *simulatedOperator) askPD(c *cluster) *pdstate.Snapshot {
 	lost := o.sinceLoss(c)
-	s := &pdstate.Snapshot{At: *o.now, System: pdapi.System{AlreadyBootstrapped: true, MaxReplicas: 3, CellCount: c.cells}}
+	s := &pdstate.Snapshot{
+		At: *o.now, System: pdapi.System{AlreadyBootstrapped: true, MaxReplicas: 3, CellCount: c.cells},
+	}
 	replicas := c.cells * 3 / c.stores
 	copied := 0 // cells of the lost store that another one has by now
 	if lost >= failover {

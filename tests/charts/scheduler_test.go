@@ -50,13 +50,15 @@ func TestSchedulerIsOptional(t *testing.T) {
 }
 
 func TestSchedulerPod(t *testing.T) {
-	d := decode[appsv1.Deployment](t, onlyOfKind(t, schedulerObjects(t, "scheduler: {podLabels: {app.kubernetes.io/name: mine, team: storage}}"), "Deployment"))
+	d := decode[appsv1.Deployment](t, onlyOfKind(t,
+		schedulerObjects(t, "scheduler: {podLabels: {app.kubernetes.io/name: mine, team: storage}}"), "Deployment"))
 	assert.Subset(t, d.Spec.Template.Labels, d.Spec.Selector.MatchLabels, "own labels win")
 	assert.Equal(t, "storage", d.Spec.Template.Labels["team"])
 	evaluator, err := policy.NewEvaluator(policy.DefaultChecks(), nil)
 	require.NoError(t, err)
 	restricted := psaapi.LevelVersion{Level: psaapi.LevelRestricted, Version: psaapi.LatestVersion()}
-	result := policy.AggregateCheckResults(evaluator.EvaluatePod(restricted, &d.Spec.Template.ObjectMeta, &d.Spec.Template.Spec))
+	result := policy.AggregateCheckResults(evaluator.EvaluatePod(restricted, &d.Spec.Template.ObjectMeta,
+		&d.Spec.Template.Spec))
 	assert.True(t, result.Allowed, "%s: %s", result.ForbiddenReason(), result.ForbiddenDetail())
 	for _, c := range d.Spec.Template.Spec.Containers {
 		assert.NotNil(t, c.LivenessProbe, c.Name)
@@ -64,20 +66,23 @@ func TestSchedulerPod(t *testing.T) {
 	}
 	for _, e := range schedulerObjects(t, "") {
 		if e.Kind == "Deployment" {
-			assert.NotEqual(t, "default-scheduler", decode[appsv1.Deployment](t, e).Spec.Template.Spec.SchedulerName, "left to Kubernetes")
+			assert.NotEqual(t, "default-scheduler", decode[appsv1.Deployment](t, e).Spec.Template.Spec.SchedulerName,
+				"left to Kubernetes")
 		}
 	}
 }
 
 func TestSchedulerSpread(t *testing.T) {
 	spread := func(values string) []corev1.TopologySpreadConstraint {
-		return decode[appsv1.Deployment](t, onlyOfKind(t, schedulerObjects(t, values), "Deployment")).Spec.Template.Spec.TopologySpreadConstraints
+		return decode[appsv1.Deployment](t,
+			onlyOfKind(t, schedulerObjects(t, values), "Deployment")).Spec.Template.Spec.TopologySpreadConstraints
 	}
 	own := map[string]string{"app.kubernetes.io/name": "cell-scheduler", "app.kubernetes.io/instance": "cell-operator"}
 	byDefault := spread("")
 	require.Len(t, byDefault, 1)
 	assert.Equal(t, own, byDefault[0].LabelSelector.MatchLabels)
-	zones := spread("scheduler: {topologySpread: [{maxSkew: 1, topologyKey: zone, whenUnsatisfiable: DoNotSchedule, labelSelector: {matchLabels: {a: b}}}]}")
+	zones := spread("scheduler: {topologySpread: [{maxSkew: 1, topologyKey: zone, whenUnsatisfiable: DoNotSchedule, " +
+		"labelSelector: {matchLabels: {a: b}}}]}")
 	require.Len(t, zones, 1)
 	assert.Equal(t, "zone", zones[0].TopologyKey)
 	assert.Equal(t, map[string]string{"a": "b"}, zones[0].LabelSelector.MatchLabels)
@@ -85,7 +90,8 @@ func TestSchedulerSpread(t *testing.T) {
 }
 
 func TestSchedulerMetrics(t *testing.T) {
-	objects := schedulerObjects(t, "scheduler: {extender: {httpPort: 9090}, metrics: {serviceMonitor: {enabled: true, labels: {release: prometheus}}}}")
+	objects := schedulerObjects(t, "scheduler: {extender: {httpPort: 9090}, metrics: {serviceMonitor: {enabled: "+
+		"true, labels: {release: prometheus}}}}")
 	service := decode[corev1.Service](t, onlyOfKind(t, objects, "Service"))
 	pod := decode[appsv1.Deployment](t, onlyOfKind(t, objects, "Deployment")).Spec.Template
 	assert.Subset(t, pod.Labels, service.Spec.Selector)
@@ -116,7 +122,8 @@ func TestSchedulerRetryFlag(t *testing.T) {
 		return strings.Join(pod.Containers[1].Args, " ")
 	}
 	assert.Contains(t, flags(""), "--pod-max-in-unschedulable-pods-duration=30s")
-	assert.NotContains(t, flags(`scheduler: {kubeScheduler: {podMaxInUnschedulablePodsDuration: ""}}`), "unschedulable", "a version without the flag would not start")
+	assert.NotContains(t, flags(`scheduler: {kubeScheduler: {podMaxInUnschedulablePodsDuration: ""}}`),
+		"unschedulable", "a version without the flag would not start")
 }
 
 func TestSchedulerImageFollowsKubernetes(t *testing.T) {
@@ -124,8 +131,10 @@ func TestSchedulerImageFollowsKubernetes(t *testing.T) {
 		d := decode[appsv1.Deployment](t, onlyOfKind(t, schedulerObjects(t, values), "Deployment"))
 		return d.Spec.Template.Spec.Containers[1].Image
 	}
-	assert.Regexp(t, `^registry\.k8s\.io/kube-scheduler:v1\.\d+\.\d+$`, image(""), "without what a vendor appends to the version")
-	assert.Equal(t, "registry.example.com/kube-scheduler:v1.33.0", image("scheduler: {kubeScheduler: {image: registry.example.com/kube-scheduler, tag: v1.33.0}}"))
+	assert.Regexp(t, `^registry\.k8s\.io/kube-scheduler:v1\.\d+\.\d+$`, image(""),
+		"without what a vendor appends to the version")
+	assert.Equal(t, "registry.example.com/kube-scheduler:v1.33.0",
+		image("scheduler: {kubeScheduler: {image: registry.example.com/kube-scheduler, tag: v1.33.0}}"))
 }
 
 func TestSchedulerConfiguration(t *testing.T) {
@@ -164,17 +173,21 @@ func TestSchedulerRights(t *testing.T) {
 		}
 	}
 	for _, o := range schedulerObjects(t, "rbac: {create: false}") {
-		assert.False(t, strings.HasSuffix(o.Kind, "Role") || strings.HasSuffix(o.Kind, "Binding") || o.Kind == "ServiceAccount", o.Kind)
+		assert.False(t,
+			strings.HasSuffix(o.Kind, "Role") || strings.HasSuffix(o.Kind, "Binding") || o.Kind == "ServiceAccount",
+			o.Kind)
 	}
 }
 
 func TestSchedulerRejectsBadValues(t *testing.T) {
 	for values, want := range map[string]string{
-		"scheduler: {create: true, extender: {port: 10259}}":                                               "not all different",
-		"scheduler: {schedulerName: default-scheduler}":                                                    "/scheduler/schedulerName", // it would conflict with the scheduler of Kubernetes
-		"scheduler: {create: true, metrics: {service: {enabled: false}, serviceMonitor: {enabled: true}}}": "needs the Service",
-		"scheduler: {nonsense: 1}":                                                                         "'nonsense' not allowed",
-		"scheduler: {extender: {weight: 0}}":                                                               "/scheduler/extender/weight",
+		"scheduler: {create: true, extender: {port: 10259}}": "not all different",
+		// It would conflict with the scheduler of Kubernetes.
+		"scheduler: {schedulerName: default-scheduler}": "/scheduler/schedulerName",
+		"scheduler: {create: true, metrics: {service: {enabled: false}, serviceMonitor: " +
+			"{enabled: true}}}": "needs the Service",
+		"scheduler: {nonsense: 1}":           "'nonsense' not allowed",
+		"scheduler: {extender: {weight: 0}}": "/scheduler/extender/weight",
 	} {
 		_, err := renderFiles(operatorChart, values)
 		assert.ErrorContains(t, err, want)

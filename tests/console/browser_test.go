@@ -41,7 +41,8 @@ type browser struct {
 func (s *stage) serve(t *testing.T) *httptest.Server {
 	t.Helper()
 	c, err := console.New(console.Options{
-		Kube: s.world.API.OtherKube, Cells: s.world.API.OtherCells, PD: s.pd, ClusterResources: true, OperatorNamespace: "cell-admin", Now: s.clock.Now,
+		Kube: s.world.API.OtherKube, Cells: s.world.API.OtherCells, PD: s.pd, ClusterResources: true,
+		OperatorNamespace: "cell-admin", Now: s.clock.Now,
 		As: func(string) (versioned.Interface, error) { return s.world.API.OtherCells, nil },
 	})
 	require.NoError(t, err)
@@ -68,7 +69,8 @@ func newBrowser(t *testing.T, url string) *browser {
 	if err != nil {
 		t.Skip("there is no chromium; hack/install-needs.sh installs it")
 	}
-	ctx, stop := chromedp.NewExecAllocator(t.Context(), chromedp.ExecPath(program), chromedp.Headless, chromedp.NoSandbox)
+	ctx, stop := chromedp.NewExecAllocator(t.Context(), chromedp.ExecPath(program),
+		chromedp.Headless, chromedp.NoSandbox)
 	t.Cleanup(stop)
 	b := &browser{t: t, url: url}
 	ctx, cancel := chromedp.NewContext(ctx, chromedp.WithListener(b.watch))
@@ -149,7 +151,8 @@ func eval[T any](b *browser, expression string) T {
 	return run(b, chromedp.Evaluate[T](expression))
 }
 
-// look sets the width of the window in pixels and the colour scheme, checks the page, and writes a picture of all of it.
+// look sets the width of the window in pixels and the colour scheme, checks the page, and writes a picture of all of
+// it.
 func (b *browser) look(name string, width int64, scheme string) {
 	b.t.Helper()
 	_, err := chromedp.Call(b.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{

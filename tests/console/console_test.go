@@ -65,17 +65,22 @@ func TestPictures(t *testing.T) {
 // addClusters adds clusters of which some need somebody.
 func (s *stage) addClusters(n int) {
 	for i := range n {
-		c := newCluster([]string{"shop", "web", "analytics"}[i%3], fmt.Sprintf("%s-%d", []string{"sessions", "carts", "search", "mail"}[i%4], i))
+		c := newCluster([]string{"shop", "web", "analytics"}[i%3],
+			fmt.Sprintf("%s-%d", []string{"sessions", "carts", "search", "mail"}[i%4], i))
 		set := func(kind string, status metav1.ConditionStatus) {
-			c.Status.Conditions = append(c.Status.Conditions, metav1.Condition{Type: kind, Status: status, Reason: v1alpha1.ReasonAsExpected})
+			c.Status.Conditions = append(c.Status.Conditions, metav1.Condition{
+				Type: kind, Status: status, Reason: v1alpha1.ReasonAsExpected,
+			})
 		}
-		c.Status.Phase, c.Status.PD.Summary, c.Status.Store.Summary, c.Status.Proxy.Summary = v1alpha1.PhaseNormal, "3/3", "3/3", "2/2"
+		c.Status.Phase, c.Status.PD.Summary, c.Status.Store.Summary, c.Status.Proxy.Summary = v1alpha1.PhaseNormal,
+			"3/3", "3/3", "2/2"
 		set(v1alpha1.ConditionAvailable, metav1.ConditionTrue)
 		switch i {
 		case 7:
 			c.Status.Conditions, c.Status.Proxy.Summary = nil, "0/2"
 			set(v1alpha1.ConditionAvailable, metav1.ConditionFalse)
-			c.Status.Message = "pod search-7-proxy-6c9d-x2k4p is failing: the Secret search-users does not exist; create it, or correct spec.proxy.gateway.usersSecret"
+			c.Status.Message = "pod search-7-proxy-6c9d-x2k4p is failing: the Secret search-users does not exist; " +
+				"create it, or correct spec.proxy.gateway.usersSecret"
 		case 12:
 			set(v1alpha1.ConditionProgressing, metav1.ConditionTrue)
 			c.Status.Message = "store 2/3 upgraded; moving the leaders away from pod sessions-12-store-0"
@@ -119,7 +124,8 @@ func TestPageStaysCurrent(t *testing.T) {
 	server.Close()
 	b.await(`document.querySelector('#connection').textContent.startsWith('No connection to the console')`)
 	assert.Equal(t, "orders", eval[string](b, `document.activeElement.textContent`), "what was there stays")
-	assert.Equal(t, "off", eval[string](b, `document.querySelector('#connection time').ariaLive`), "a screen reader does not count the seconds")
+	assert.Equal(t, "off", eval[string](b, `document.querySelector('#connection time').ariaLive`),
+		"a screen reader does not count the seconds")
 }
 
 // The page says why the server refuses to answer.
@@ -131,7 +137,8 @@ func TestRefusal(t *testing.T) {
 	t.Cleanup(server.Close)
 	b := newBrowser(t, server.URL)
 	run(b, chromedp.Navigate(b.url))
-	b.await(`document.querySelector('#connection').textContent.startsWith('The console is still reading from Kubernetes')`)
+	b.await(`document.querySelector('#connection').textContent.startsWith('The console is still reading from ` +
+		`Kubernetes')`)
 }
 
 // While no operator works, no page says that all is well. An address that names no cluster shows all of them.
@@ -155,7 +162,8 @@ func TestKeyboard(t *testing.T) {
 	b := newBrowser(t, s.serve(t).URL)
 	b.open("")
 	b.press(kb.Tab, kb.Tab)
-	assert.NotEqual(t, "none", eval[string](b, `getComputedStyle(document.activeElement).outlineStyle`), "one sees where the focus is")
+	assert.NotEqual(t, "none", eval[string](b, `getComputedStyle(document.activeElement).outlineStyle`),
+		"one sees where the focus is")
 	b.press(kb.Enter)
 	b.await(`document.querySelector('.zones')`)
 	assert.Equal(t, "main", eval[string](b, `document.activeElement.id`), "a reader begins with the new page")

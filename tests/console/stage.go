@@ -52,13 +52,19 @@ func newStage(t *testing.T, nodes, cells int, modify func(*v1alpha1.CellClusterS
 	for i := range nodes {
 		name, zone := fmt.Sprintf("node-%d", i+1), fmt.Sprintf("eu-%c", 'a'+i%3)
 		c.Nodes = append(c.Nodes, corev1.Node{
-			ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{corev1.LabelHostname: name, corev1.LabelTopologyZone: zone}},
-			Status:     corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}},
+			ObjectMeta: metav1.ObjectMeta{
+				Name: name, Labels: map[string]string{corev1.LabelHostname: name, corev1.LabelTopologyZone: zone},
+			},
+			Status: corev1.NodeStatus{
+				Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}},
+			},
 		})
 	}
 	expand := true
 	c.StorageClasses = []storagev1.StorageClass{{
-		ObjectMeta:  metav1.ObjectMeta{Name: "standard", Annotations: map[string]string{"storageclass.kubernetes.io/is-default-class": "true"}},
+		ObjectMeta: metav1.ObjectMeta{
+			Name: "standard", Annotations: map[string]string{"storageclass.kubernetes.io/is-default-class": "true"},
+		},
 		Provisioner: "sim", AllowVolumeExpansion: &expand,
 	}}
 	s := restore(t, c)
@@ -102,7 +108,11 @@ func restore(t *testing.T, captured *capture.Capture) *stage {
 	o.Events, o.PD, o.Clock = recorder{s}, s.world.PDClients(nil), s.clock
 	s.operator, err = cellcluster.NewStepper(o)
 	require.NoError(t, err)
-	deployment := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "cell-admin", Name: "cell-controller-manager", Labels: capture.OperatorLabels}}
+	deployment := &appsv1.Deployment{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "cell-admin", Name: "cell-controller-manager", Labels: capture.OperatorLabels,
+		},
+	}
 	deployment.Spec.Template.Spec.Containers = []corev1.Container{{Args: []string{"--launcher-image=" + operatorImage}}}
 	deployment.Status.ReadyReplicas = 2
 	s.world.API.Create(deployment)

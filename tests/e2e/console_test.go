@@ -21,7 +21,9 @@ import (
 // TestConsole opens the console as docs/console.md describes. The console's pod must reach Kubernetes and PD.
 func TestConsole(t *testing.T) {
 	w, _ := ensureDemoCluster(t)
-	upgrade := []string{"upgrade", harness.OperatorRelease, "charts/cell-operator", "--namespace=" + harness.OperatorNamespace}
+	upgrade := []string{
+		"upgrade", harness.OperatorRelease, "charts/cell-operator", "--namespace=" + harness.OperatorNamespace,
+	}
 	w.Helm(t, append(upgrade, "--set=console.enabled=true", "--wait")...)
 	t.Cleanup(func() { w.Helm(t, append(upgrade, "--reset-values", "--wait")...) })
 	url := "http://" + w.ForwardPort(t, harness.OperatorNamespace, "deployment/cell-console", 8080)
@@ -40,8 +42,10 @@ func TestConsole(t *testing.T) {
 	stream, err := (&http.Client{Timeout: time.Minute}).Do(request)
 	require.NoError(t, err)
 	defer stream.Body.Close()
-	require.True(t, regexp.MustCompile(`"leaders":[1-9]`).MatchReader(bufio.NewReader(stream.Body)), "the console shows the leaders that PD knows")
+	require.True(t, regexp.MustCompile(`"leaders":[1-9]`).MatchReader(bufio.NewReader(stream.Body)),
+		"the console shows the leaders that PD knows")
 
 	edit := strings.NewReader(`{"set": ["spec.store.image=store:2"]}`)
-	assert.Contains(t, body(http.Post(url+"/clusters/cell/demo/plan", "application/json", edit)), "Restart demo-store-0")
+	assert.Contains(t, body(http.Post(url+"/clusters/cell/demo/plan", "application/json", edit)),
+		"Restart demo-store-0")
 }

@@ -42,7 +42,10 @@ func TestDefaultInstallation(t *testing.T) {
 	})
 	t.Run("kubectl shows it", func(t *testing.T) {
 		all := w.Kubectl(t, "--namespace=cell", "get", "all")
-		for _, text := range []string{"cellcluster.deepfabric.com/demo", "pod/demo-pd-0", "statefulset.apps/demo-store", "deployment.apps/demo-proxy", "service/demo-proxy"} {
+		for _, text := range []string{
+			"cellcluster.deepfabric.com/demo", "pod/demo-pd-0", "statefulset.apps/demo-store",
+			"deployment.apps/demo-proxy", "service/demo-proxy",
+		} {
 			assert.Contains(t, all, text)
 		}
 		line := w.Kubectl(t, "--namespace=cell", "get", "cc", "demo", "--no-headers")
@@ -54,7 +57,9 @@ func TestDefaultInstallation(t *testing.T) {
 	})
 	t.Run("stores stand where their nodes do", func(t *testing.T) { checkStoreLocations(t, w, demo) })
 	t.Run("the operator complains of nothing", func(t *testing.T) {
-		events, err := w.Kube.CoreV1().Events("cell").List(t.Context(), metav1.ListOptions{FieldSelector: "type=Warning"})
+		events, err := w.Kube.CoreV1().Events("cell").List(t.Context(), metav1.ListOptions{
+			FieldSelector: "type=Warning",
+		})
 		require.NoError(t, err)
 		for _, e := range events.Items {
 			assert.NotEqual(t, naming.FieldManager, e.Source.Component, "%s: %s", e.Reason, e.Message)

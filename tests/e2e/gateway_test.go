@@ -32,7 +32,8 @@ func TestGateway(t *testing.T) {
 	w.CreateTestNamespace(t, "gateway", "baseline")
 	c := w.Cluster("gateway", "cell", "closed")
 	c.Install(t, harness.SingleMembers, "--set=proxy.tls.secretName=certificate,proxy.auth.secretName=users")
-	c.AwaitStatusLine(t, "pod closed-proxy-", "container gateway", "there is no Secret users with the key users.acl; create it")
+	c.AwaitStatusLine(t, "pod closed-proxy-", "container gateway",
+		"there is no Secret users with the key users.acl; create it")
 
 	// The server's certificate is for example.com.
 	server := httptest.NewUnstartedServer(nil)
@@ -45,10 +46,12 @@ func TestGateway(t *testing.T) {
 	users := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "users"}, StringData: map[string]string{
 		"users.acl": "user default off\nuser shop on >one >two +@all\nuser reports on >three +@read\n",
 	}}
-	for _, s := range []*corev1.Secret{users, {ObjectMeta: metav1.ObjectMeta{Name: "certificate"}, Data: map[string][]byte{
-		corev1.TLSCertKey:       pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: pair.Certificate[0]}),
-		corev1.TLSPrivateKeyKey: pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}),
-	}}} {
+	for _, s := range []*corev1.Secret{
+		users, {ObjectMeta: metav1.ObjectMeta{Name: "certificate"}, Data: map[string][]byte{
+			corev1.TLSCertKey:       pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: pair.Certificate[0]}),
+			corev1.TLSPrivateKeyKey: pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}),
+		}},
+	} {
 		_, err := secrets.Create(t.Context(), s, metav1.CreateOptions{})
 		require.NoError(t, err)
 	}
@@ -58,7 +61,8 @@ func TestGateway(t *testing.T) {
 	roots.AddCert(server.Certificate())
 	connect := func(user, password string) *redis.Client {
 		client := redis.NewClient(&redis.Options{
-			Addr:     fmt.Sprintf("%s:%d", naming.ServiceHost(c.Namespace, c.Name, naming.Proxy), naming.ProxyRedisPort),
+			Addr: fmt.Sprintf("%s:%d", naming.ServiceHost(c.Namespace, c.Name, naming.Proxy),
+				naming.ProxyRedisPort),
 			Username: user, Password: password, TLSConfig: &tls.Config{RootCAs: roots, ServerName: "example.com"},
 			ReadTimeout: 15 * time.Second,
 		})

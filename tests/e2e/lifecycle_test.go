@@ -57,7 +57,8 @@ func TestUpgradeAndScaleUnderLoad(t *testing.T) {
 		assert.Len(t, storesInState(t, life, pdapi.Tombstone), 2)
 		assert.Empty(t, storesInState(t, life, pdapi.Down))
 		for _, pod := range []string{"life-store-3", "life-store-4", "life-pd-3", "life-pd-4"} {
-			claim := w.Kubectl(t, "--namespace=life", "get", "persistentvolumeclaim", "data-"+pod, "--output=jsonpath={.metadata.annotations}")
+			claim := w.Kubectl(t, "--namespace=life", "get", "persistentvolumeclaim", "data-"+pod,
+				"--output=jsonpath={.metadata.annotations}")
 			assert.Contains(t, claim, naming.AnnotationRetired, "the claim of a removed member is set aside")
 		}
 	})
@@ -75,7 +76,8 @@ func TestUpgradeAndScaleUnderLoad(t *testing.T) {
 func generationArgs(value string) []string {
 	var out []string
 	for _, component := range naming.Components() {
-		out = append(out, "--set-string="+fmt.Sprintf("%[1]s.env[0].name=GENERATION,%[1]s.env[0].value=%[2]s", component, value))
+		out = append(out,
+			"--set-string="+fmt.Sprintf("%[1]s.env[0].name=GENERATION,%[1]s.env[0].value=%[2]s", component, value))
 	}
 	return out
 }

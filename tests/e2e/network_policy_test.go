@@ -23,7 +23,8 @@ import (
 // TestOpenPortsHaveRules compares the ports on which the programs really listen with the NetworkPolicy.
 func TestOpenPortsHaveRules(t *testing.T) {
 	w, demo := ensureDemoCluster(t)
-	policy, err := w.Kube.NetworkingV1().NetworkPolicies(demo.Namespace).Get(t.Context(), naming.NetworkPolicy(demo.Name), metav1.GetOptions{})
+	policy, err := w.Kube.NetworkingV1().NetworkPolicies(demo.Namespace).Get(t.Context(),
+		naming.NetworkPolicy(demo.Name), metav1.GetOptions{})
 	require.NoError(t, err)
 	var allowed []int
 	for _, rule := range policy.Spec.Ingress {
@@ -69,7 +70,10 @@ func TestNetworkPolicyIsEnforced(t *testing.T) {
 		slices.Sort(ports)
 		return slices.Compact(ports)
 	}
-	all := []int{naming.PDClientPort, naming.GatewayProbePort, naming.ProxyRedisPort, naming.MetricsPort, naming.LinkPort, naming.StoreClientPort}
+	all := []int{
+		naming.PDClientPort, naming.GatewayProbePort, naming.ProxyRedisPort, naming.MetricsPort, naming.LinkPort,
+		naming.StoreClientPort,
+	}
 	assert.Equal(t, all, reachedPorts(), "nothing enforces the policy yet")
 
 	w.EnforceNetworkPolicies(t, demo.Namespace)
@@ -81,7 +85,8 @@ func TestNetworkPolicyIsEnforced(t *testing.T) {
 		demo.RequireKeys(t, "demo")
 	}
 	after := demo.AwaitReady(t).Status
-	assert.ElementsMatch(t, slices.Collect(maps.Keys(before.Store.Stores)), slices.Collect(maps.Keys(after.Store.Stores)), "the stores are the same")
+	assert.ElementsMatch(t, slices.Collect(maps.Keys(before.Store.Stores)),
+		slices.Collect(maps.Keys(after.Store.Stores)), "the stores are the same")
 	demo.WriteKeys(t, "behind-the-policy")
 	demo.RequireKeys(t, "behind-the-policy")
 	assert.Equal(t, public, reachedPorts(), "new pods are closed, too")
@@ -96,7 +101,8 @@ func runForeignPod(t *testing.T, w *harness.Environment, namespace string) *core
 		Spec: corev1.PodSpec{
 			Containers: []corev1.Container{{
 				// Any program that keeps running will do.
-				Name: "gateway", Image: w.OperatorPods(t)[0].Spec.Containers[0].Image, Command: []string{naming.GatewayPath},
+				Name: "gateway", Image: w.OperatorPods(t)[0].Spec.Containers[0].Image,
+				Command: []string{naming.GatewayPath},
 			}},
 			TerminationGracePeriodSeconds: new(int64(0)),
 		},

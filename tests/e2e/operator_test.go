@@ -38,12 +38,15 @@ func TestOperatorLeaderElection(t *testing.T) {
 
 	first, pod := w.AwaitOperatorLeader(t, "somebody leads", anybody)
 	require.NoError(t, w.Kube.CoreV1().Pods(harness.OperatorNamespace).Delete(t.Context(), pod, metav1.DeleteOptions{}))
-	second, pod := w.AwaitOperatorLeader(t, "the other takes over from a leader that stops", func(identity, _ string) bool { return identity != first })
+	second, pod := w.AwaitOperatorLeader(t, "the other takes over from a leader that stops",
+		func(identity, _ string) bool { return identity != first })
 	changeSpecAndWait(t, w, demo, "after a stop of the leader")
 
 	w.AwaitOperatorRollout(t)
 	w.KillOperatorProcess(t, pod)
-	w.AwaitOperatorLeader(t, "the other takes over from a leader that crashed", func(identity, _ string) bool { return identity != second })
+	w.AwaitOperatorLeader(t, "the other takes over from a leader that crashed", func(identity, _ string) bool {
+		return identity != second
+	})
 	changeSpecAndWait(t, w, demo, "after a crash of the leader")
 	w.AwaitOperatorRollout(t)
 	demo.AwaitReady(t)

@@ -132,7 +132,8 @@ func (p *plugin) await(golden string, args ...string) {
 }
 
 func (p *plugin) compare(golden string, args []string) error {
-	command := exec.CommandContext(p.t.Context(), filepath.Join(p.w.Bin, "kubectl"), append([]string{"cell", "--namespace=" + p.namespace}, args...)...)
+	command := exec.CommandContext(p.t.Context(), filepath.Join(p.w.Bin, "kubectl"),
+		append([]string{"cell", "--namespace=" + p.namespace}, args...)...)
 	command.Dir, command.Env = p.dir, p.w.ClusterEnv()
 	have, err := command.CombinedOutput()
 	if err != nil {
@@ -151,7 +152,8 @@ func (p *plugin) compare(golden string, args []string) error {
 
 // variable matches what differs between two runs: events, the step of the moment, a word of older API servers, the
 // places and names of pods, times and numbers.
-var variable = regexp.MustCompile(`(?m)^Recent events:\n(  - .*\n)*|^First step: .*|"object": |zone-\w+|node-\w+|proxy-\w+-\w+|\d[\d.:hms]*`)
+var variable = regexp.MustCompile(`(?m)^Recent events:\n(  - .*\n)*|^First step: .*|"object": ` +
+	`|zone-\w+|node-\w+|proxy-\w+-\w+|\d[\d.:hms]*`)
 
 // stableLines returns the distinct lines of an output without their variable parts. The lines are sorted, since their
 // order depends on the places of pods.

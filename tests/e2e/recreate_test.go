@@ -55,16 +55,20 @@ func testNamespacedOperator(t *testing.T, w *harness.Environment, demo *harness.
 	w.CreateTestNamespace(t, "foreign", "baseline")
 	// An admin of these namespaces may install the operator.
 	for _, namespace := range []string{harness.OperatorNamespace, "cell", "team"} {
-		w.Kubectl(t, "--namespace="+namespace, "create", "rolebinding", "people", "--clusterrole=admin", "--user=team-admin")
+		w.Kubectl(t, "--namespace="+namespace, "create", "rolebinding", "people",
+			"--clusterrole=admin", "--user=team-admin")
 		t.Cleanup(func() {
 			w.Kubectl(t, "--namespace="+namespace, "delete", "rolebinding", "people", "--ignore-not-found")
 		})
 	}
 	w.InstallCustomOperator(t, "--kube-as-user=team-admin", "--set=namespaces={cell,team}", "--set=crds.install=false",
-		"--set=clusterPermissions.nodes=false,clusterPermissions.persistentvolumes=false,clusterPermissions.storageclasses=false")
-	rights := w.Kubectl(t, "get", "clusterroles,clusterrolebindings", "--selector=app.kubernetes.io/instance="+harness.OperatorRelease, "--output=name")
+		"--set=clusterPermissions.nodes=false,clusterPermissions.persistentvolumes=false,"+
+			"clusterPermissions.storageclasses=false")
+	rights := w.Kubectl(t, "get", "clusterroles,clusterrolebindings",
+		"--selector=app.kubernetes.io/instance="+harness.OperatorRelease, "--output=name")
 	assert.Empty(t, rights, "the operator has no cluster-wide permissions")
-	assert.Equal(t, "yes", w.Kubectl(t, "--namespace=team", "--as=team-admin", "auth", "can-i", "create", "cellclusters"))
+	assert.Equal(t, "yes",
+		w.Kubectl(t, "--namespace=team", "--as=team-admin", "auth", "can-i", "create", "cellclusters"))
 
 	foreign := w.Cluster("foreign", "cell", "foreign")
 	foreign.Install(t)

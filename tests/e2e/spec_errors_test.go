@@ -54,7 +54,10 @@ func TestMissingStorageClass(t *testing.T) {
 	waiting.AwaitStatusLine(t, "spec.pd.storageClassName", `"slow"`, "create it")
 
 	wait := storagev1.VolumeBindingWaitForFirstConsumer
-	class := &storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: "slow"}, Provisioner: "kubernetes.io/no-provisioner", VolumeBindingMode: &wait}
+	class := &storagev1.StorageClass{
+		ObjectMeta: metav1.ObjectMeta{Name: "slow"}, Provisioner: "kubernetes.io/no-provisioner",
+		VolumeBindingMode: &wait,
+	}
 	_, err := w.Kube.StorageV1().StorageClasses().Create(t.Context(), class, metav1.CreateOptions{})
 	require.NoError(t, err)
 	t.Cleanup(func() { w.Kubectl(t, "delete", "storageclass", "slow") })

@@ -25,7 +25,8 @@ import (
 func TestChartUpgrade(t *testing.T) {
 	w, demo := ensureDemoCluster(t)
 	before := demo.PodIncarnations(t, naming.PD, naming.Store)
-	demo.Upgrade(t, "--set=proxy.replicas=3,pd.service.type=NodePort", "--set-string=proxy.service.annotations.team=storage")
+	demo.Upgrade(t, "--set=proxy.replicas=3,pd.service.type=NodePort",
+		"--set-string=proxy.service.annotations.team=storage")
 	demo.AwaitReady(t)
 	assert.Len(t, demo.Pods(t, naming.Proxy), 3)
 	assert.Equal(t, "storage", getService(t, w, "demo-proxy").Annotations["team"])
@@ -85,10 +86,12 @@ func firstNodeIP(t *testing.T, w *harness.Environment) string {
 // changeSpecAndWait makes a small change to a cluster's spec and waits until an operator has applied it.
 func changeSpecAndWait(t *testing.T, w *harness.Environment, c *harness.Cluster, value string) {
 	t.Helper()
-	patch := fmt.Sprintf(`--patch={"spec":{"proxy":{"service":{"annotations":{"test.deepfabric.com/touched":%q}}}}}`, value)
+	patch := fmt.Sprintf(`--patch={"spec":{"proxy":{"service":{"annotations":{"test.deepfabric.com/touched":%q}}}}}`,
+		value)
 	w.Kubectl(t, "--namespace="+c.Namespace, "patch", "cellcluster", c.Name, "--type=merge", patch)
 	harness.Eventually(t, "an operator acts", func() error {
-		s, err := w.Kube.CoreV1().Services(c.Namespace).Get(t.Context(), naming.Service(c.Name, naming.Proxy), metav1.GetOptions{})
+		s, err := w.Kube.CoreV1().Services(c.Namespace).Get(t.Context(),
+			naming.Service(c.Name, naming.Proxy), metav1.GetOptions{})
 		if err == nil && s.Annotations["test.deepfabric.com/touched"] != value {
 			err = fmt.Errorf("annotations of Service %s are %v", s.Name, s.Annotations)
 		}
@@ -101,12 +104,14 @@ func changeSpecAndWait(t *testing.T, w *harness.Environment, c *harness.Cluster,
 func TestOperatorUpgrade(t *testing.T) {
 	w, demo := ensureDemoCluster(t)
 	next := filepath.Join(t.TempDir(), "next.tar")
-	require.NoError(t, harness.RetagImage(w.ImageArchivePath("cell-operator.tar"), next, "docker.io/deepfabric/cell-operator:next"))
+	require.NoError(t,
+		harness.RetagImage(w.ImageArchivePath("cell-operator.tar"), next, "docker.io/deepfabric/cell-operator:next"))
 	require.NoError(t, w.LoadImages(t.Context(), next))
 	lives, templates := demo.PodIncarnations(t, naming.Components()...), workloadGenerations(t, w)
 	old, _ := w.AwaitOperatorLeader(t, "somebody leads", func(string, string) bool { return true })
 
-	w.Helm(t, "upgrade", harness.OperatorRelease, "charts/cell-operator", "--namespace="+harness.OperatorNamespace, "--reuse-values",
+	w.Helm(t, "upgrade", harness.OperatorRelease, "charts/cell-operator",
+		"--namespace="+harness.OperatorNamespace, "--reuse-values",
 		"--set=operatorImage=deepfabric/cell-operator:next,controllerManager.logLevel=4")
 	w.AwaitOperatorRollout(t)
 	images := map[string]string{}

@@ -71,11 +71,14 @@ func installScheduler(t *testing.T, w *harness.Environment) {
 	w.LoadProgram(t, filepath.Join(w.Bin, "kube-scheduler"), schedulerImage+":"+version.GitVersion)
 
 	upgrade := func(args ...string) {
-		w.Helm(t, append([]string{"upgrade", harness.OperatorRelease, "charts/cell-operator", "--namespace=" + harness.OperatorNamespace}, args...)...)
+		w.Helm(t, append([]string{
+			"upgrade", harness.OperatorRelease, "charts/cell-operator", "--namespace=" + harness.OperatorNamespace,
+		}, args...)...)
 	}
 	upgrade("--set=scheduler.create=true,scheduler.kubeScheduler.image=" + schedulerImage)
 	t.Cleanup(func() { upgrade() })
-	w.Kubectl(t, "--namespace="+harness.OperatorNamespace, "rollout", "status", "deployment/cell-scheduler", "--timeout=110s")
+	w.Kubectl(t, "--namespace="+harness.OperatorNamespace, "rollout", "status",
+		"deployment/cell-scheduler", "--timeout=110s")
 }
 
 func zoneByNode(t *testing.T, w *harness.Environment) map[string]string {

@@ -43,7 +43,8 @@ func TestGoRedis(t *testing.T) {
 	require.NoError(t, c.HSet(ctx, "h", "f", "v", "g", "w").Err())
 	assert.Equal(t, map[string]string{"f": "v", "g": "w"}, c.HGetAll(ctx, "h").Val())
 	require.NoError(t, c.ZAdd(ctx, "z", redis.Z{Score: 1.5, Member: "m"}, redis.Z{Score: -1, Member: "n"}).Err())
-	assert.Equal(t, []redis.Z{{Score: -1, Member: "n"}, {Score: 1.5, Member: "m"}}, c.ZRangeWithScores(ctx, "z", 0, -1).Val())
+	assert.Equal(t, []redis.Z{{Score: -1, Member: "n"}, {Score: 1.5, Member: "m"}},
+		c.ZRangeWithScores(ctx, "z", 0, -1).Val())
 	assert.ErrorContains(t, c.Set(ctx, "a", "1", time.Minute).Err(), "keys do not expire")
 	assert.ErrorContains(t, c.Del(ctx, "a").Err(), "unknown command 'del'")
 
@@ -118,7 +119,8 @@ func TestRueidis(t *testing.T) {
 func TestNodeClients(t *testing.T) {
 	for _, program := range []string{"node", "npm"} {
 		_, err := exec.LookPath(program)
-		require.NoError(t, err, "this test runs clients of Node.js: run hack/install-needs.sh, or install the packages nodejs and npm")
+		require.NoError(t, err,
+			"this test runs clients of Node.js: run hack/install-needs.sh, or install the packages nodejs and npm")
 	}
 	users, err := gateway.NewUsers([]byte("user default on >right"))
 	require.NoError(t, err)
@@ -152,11 +154,13 @@ func TestGatewayReplacement(t *testing.T) {
 	// New connections go to the latest gateway, as with a Service.
 	var service sync.RWMutex
 	addr, end := begin()
-	c := redis.NewClient(&redis.Options{MaxRetries: -1, PoolSize: 4, Dialer: func(context.Context, string, string) (net.Conn, error) {
-		service.RLock()
-		defer service.RUnlock()
-		return net.Dial("tcp", addr)
-	}})
+	c := redis.NewClient(&redis.Options{
+		MaxRetries: -1, PoolSize: 4, Dialer: func(context.Context, string, string) (net.Conn, error) {
+			service.RLock()
+			defer service.RUnlock()
+			return net.Dial("tcp", addr)
+		},
+	})
 	var clients sync.WaitGroup
 	done := make(chan struct{})
 	var requests [8]int

@@ -101,13 +101,17 @@ func readCount(in *bufio.Reader) (int, error) {
 // storeCommands are the commands of Elasticell's stores, with their number of arguments including the name. A
 // negative number is a minimum.
 var storeCommands = map[string]int{
-	"get": 2, "set": 3, "setnx": 3, "getset": 3, "append": 3, "strlen": 2, "incr": 2, "incrby": 3, "decr": 2, "decrby": 3,
-	"hset": 4, "hget": 3, "hdel": -3, "hexists": 3, "hkeys": 2, "hvals": 2, "hgetall": 2, "hlen": 2, "hmget": -3, "hmset": -4,
+	"get": 2, "set": 3, "setnx": 3, "getset": 3, "append": 3, "strlen": 2, "incr": 2, "incrby": 3, "decr": 2,
+	"decrby": 3,
+	"hset":   4, "hget": 3, "hdel": -3, "hexists": 3, "hkeys": 2, "hvals": 2, "hgetall": 2, "hlen": 2, "hmget": -3,
+	"hmset":  -4,
 	"hsetnx": 4, "hstrlen": 3, "hincrby": 4,
-	"lindex": 3, "linsert": 5, "llen": 2, "lpop": 2, "lpush": -3, "lpushx": 3, "lrange": 4, "lrem": 4, "lset": 4, "ltrim": 4,
-	"rpop": 2, "rpush": -3, "rpushx": 3, "sadd": -3, "scard": 2, "srem": -3, "smembers": 2, "sismember": 3,
-	"zadd": 4, "zcard": 2, "zcount": 4, "zincrby": 4, "zlexcount": 4, "zrange": -4, "zrangebylex": 4, "zrangebyscore": -4,
-	"zrank": 3, "zrem": -3, "zremrangebylex": 4, "zremrangebyrank": 4, "zremrangebyscore": 4, "zscore": 3,
+	"lindex": 3, "linsert": 5, "llen": 2, "lpop": 2, "lpush": -3, "lpushx": 3, "lrange": 4, "lrem": 4, "lset": 4,
+	"ltrim": 4,
+	"rpop":  2, "rpush": -3, "rpushx": 3, "sadd": -3, "scard": 2, "srem": -3, "smembers": 2, "sismember": 3,
+	"zadd": 4, "zcard": 2, "zcount": 4, "zincrby": 4, "zlexcount": 4, "zrange": -4, "zrangebylex": 4,
+	"zrangebyscore": -4,
+	"zrank":         3, "zrem": -3, "zremrangebylex": 4, "zremrangebyrank": 4, "zremrangebyscore": 4, "zscore": 3,
 }
 
 func (e *fakeElasticell) execute(args []string) []byte {

@@ -20,7 +20,8 @@ const (
 	id         = `^:[1-9]\d*\r\n$`
 	settings   = `^%\d+\r\n` // maybe empty
 	value      = `^(_|\$\d+\r\n.*)\r\n$`
-	helloResp3 = `(?s)^%7\r\n.*\$7\r\nversion\r\n\$\d+\r\n\d+\.\d+\.\d+\r\n\$5\r\nproto\r\n:3\r\n\$2\r\nid\r\n:\d+\r\n` +
+	helloResp3 = `(?s)^%7\r\n.*\$7\r\nversion\r\n\$\d+\r\n\d+\.\d+\.\d+\r\n` +
+		`\$5\r\nproto\r\n:3\r\n\$2\r\nid\r\n:\d+\r\n` +
 		`\$4\r\nmode\r\n\$10\r\nstandalone\r\n\$4\r\nrole\r\n\$6\r\nmaster\r\n`
 	infoRole    = `(?s)^=\d+\r\ntxt:.*\r\nrole:master\r\n`
 	infoVersion = `(?s)^=\d+\r\ntxt:.*\r\nredis_version:\d+\.\d+\.\d+\r\nredis_mode:standalone\r\n`

@@ -24,7 +24,8 @@ import (
 func startRedis(t testing.TB) string {
 	t.Helper()
 	program, err := exec.LookPath("redis-server")
-	require.NoError(t, err, "this test compares with a real Redis: run hack/install-needs.sh, or install the package redis-server")
+	require.NoError(t, err,
+		"this test compares with a real Redis: run hack/install-needs.sh, or install the package redis-server")
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	addr := l.Addr().String()

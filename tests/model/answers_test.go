@@ -38,13 +38,16 @@ func TestAnswersInARow(t *testing.T) {
 			kinds[x.kind()] = true
 			for _, a := range failureModes {
 				left := 3
-				c.try(Fault{Name: fmt.Sprintf("%s, 3 times, to %s", a.name, x.kind()), Write: func(_ *Run, _ int, w Write) Verdict {
-					if w.kind() != x.kind() || left == 0 {
-						return Verdict{}
-					}
-					left--
-					return a.verdict(w)
-				}})
+				c.try(Fault{
+					Name: fmt.Sprintf("%s, 3 times, to %s", a.name, x.kind()),
+					Write: func(_ *Run, _ int, w Write) Verdict {
+						if w.kind() != x.kind() || left == 0 {
+							return Verdict{}
+						}
+						left--
+						return a.verdict(w)
+					},
+				})
 			}
 		}
 		c.logSummary()

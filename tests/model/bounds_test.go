@@ -41,7 +41,10 @@ const (
 )
 
 func bounds() []bound {
-	failover := func(name string, at func(*spec) **v1alpha1.FailoverSpec, disturb func(*Run), done func(*Run) bool, a, b *v1alpha1.FailoverSpec, aAfter, bAfter int) bound {
+	failover := func(
+		name string, at func(*spec) **v1alpha1.FailoverSpec, disturb func(*Run), done func(*Run) bool,
+		a, b *v1alpha1.FailoverSpec, aAfter, bAfter int,
+	) bound {
 		put := func(f *v1alpha1.FailoverSpec) func(*spec) {
 			return func(s *spec) { *at(s) = f.DeepCopy() }
 		}
@@ -67,22 +70,28 @@ func bounds() []bound {
 	policy, goneOn := upgradeLeadingStores()
 	unset := func(s *spec) { s.Store.EvictLeaderTimeout, s.Store.EvictLeaderTimeoutPolicy = nil, "" }
 	return []bound{
-		failover("store.failover.period", store, loseStore, hasAddedSpare, period(time.Minute), period(3*time.Minute), 60, 180),
+		failover("store.failover.period", store, loseStore, hasAddedSpare, period(time.Minute),
+			period(3*time.Minute), 60, 180),
 		failover("store.failover.enabled", store, loseStore, hasAddedSpare,
 			&v1alpha1.FailoverSpec{Enabled: &no, Period: period(time.Minute).Period}, period(time.Minute), never, 60),
 		failover("store.failover.maxFailoverCount", store, loseStore, hasAddedSpare,
-			&v1alpha1.FailoverSpec{MaxFailoverCount: &zero}, &v1alpha1.FailoverSpec{MaxFailoverCount: &one}, never, 300),
-		failover("pd.failover.period", pd, losePD, hasRemovedMember, period(time.Minute), period(3*time.Minute), 60, 180),
+			&v1alpha1.FailoverSpec{MaxFailoverCount: &zero}, &v1alpha1.FailoverSpec{MaxFailoverCount: &one},
+			never, 300),
+		failover("pd.failover.period", pd, losePD, hasRemovedMember, period(time.Minute), period(3*time.Minute),
+			60, 180),
 		failover("pd.failover.enabled", pd, losePD, hasRemovedMember,
 			&v1alpha1.FailoverSpec{Enabled: &no, Period: period(time.Minute).Period}, period(time.Minute), never, 60),
 		failover("pd.failover.maxFailoverCount", pd, losePD, hasRemovedMember,
-			&v1alpha1.FailoverSpec{MaxFailoverCount: &zero}, &v1alpha1.FailoverSpec{MaxFailoverCount: &one}, never, 300),
+			&v1alpha1.FailoverSpec{MaxFailoverCount: &zero}, &v1alpha1.FailoverSpec{MaxFailoverCount: &one},
+			never, 300),
 		{
-			name: "store.evictLeaderTimeout", unset: unset, a: evict(time.Minute, v1alpha1.EvictProceed), b: evict(3*time.Minute, v1alpha1.EvictProceed),
+			name: "store.evictLeaderTimeout", unset: unset, a: evict(time.Minute, v1alpha1.EvictProceed),
+			b:          evict(3*time.Minute, v1alpha1.EvictProceed),
 			unsetAfter: never, aAfter: 60, bAfter: 180, disturb: timeout, done: timedOut, fault: ignoreLeaderTransfers,
 		},
 		{
-			name: "store.evictLeaderTimeoutPolicy", unset: unset, a: evict(time.Minute, v1alpha1.EvictWait), b: evict(time.Minute, v1alpha1.EvictProceed),
+			name: "store.evictLeaderTimeoutPolicy", unset: unset, a: evict(time.Minute, v1alpha1.EvictWait),
+			b:          evict(time.Minute, v1alpha1.EvictProceed),
 			unsetAfter: never, aAfter: never, bAfter: 60, disturb: policy, done: goneOn, fault: ignoreLeaderTransfers,
 		},
 	}
@@ -189,9 +198,11 @@ func TestFieldsThatBound(t *testing.T) {
 				triedTotal.Add(1)
 				tried++
 				have := b.secondsUntilAction(t, step.first, step.others...)
-				if in := have >= step.want && have <= step.want+maxDelay; step.want == never && have != never || step.want != never && !in {
+				if in := have >= step.want && have <= step.want+maxDelay; step.want == never && have != never ||
+					step.want != never && !in {
 					failed++
-					t.Errorf("%s: the operator acts after %d s, and was to after %d (%d: not in %d s)", step.name, have, step.want, never, observationTime)
+					t.Errorf("%s: the operator acts after %d s, and was to after %d (%d: not in %d s)",
+						step.name, have, step.want, never, observationTime)
 				}
 			}
 			t.Logf("%s, fields that bound decisions: %d of %d schedules tried, %d failed", b.name, tried, tried, failed)

@@ -77,7 +77,8 @@ func (c *campaign) try(f Fault) {
 	if isFullRun() {
 		share = c.fullShare
 	}
-	if c.failed >= maxFailures || nameFilter != "" && !strings.Contains(f.Name, nameFilter) || nameFilter == "" && share > 1 && (c.schedules+c.shareOffset())%share != 0 {
+	if c.failed >= maxFailures || nameFilter != "" && !strings.Contains(f.Name, nameFilter) ||
+		nameFilter == "" && share > 1 && (c.schedules+c.shareOffset())%share != 0 {
 		return
 	}
 	c.tried++
@@ -91,7 +92,8 @@ func (c *campaign) try(f Fault) {
 	default:
 		problem = out.Diff(c.undisturbed, c.workload.WipedPod)
 	}
-	if have, most := out.countObjectWrites(), c.undisturbed.countObjectWrites()*3/2; problem == "" && c.limitWrites && have > most {
+	have, most := out.countObjectWrites(), c.undisturbed.countObjectWrites()*3/2
+	if problem == "" && c.limitWrites && have > most {
 		problem = fmt.Sprintf("objects were written %d times, and at most %d times would do", have, most)
 	}
 	if nameFilter != "" {
@@ -101,7 +103,8 @@ func (c *campaign) try(f Fault) {
 		return
 	}
 	c.failed++
-	c.t.Errorf("%s\n%s\nagain: CELL_MODEL_ONLY='%s' go test -C tests ./model -run '%s'", f.Name, problem, f.Name, c.t.Name())
+	c.t.Errorf("%s\n%s\nagain: CELL_MODEL_ONLY='%s' go test -C tests ./model -run '%s'", f.Name, problem,
+		f.Name, c.t.Name())
 }
 
 // shareOffset makes campaigns of different workloads skip different schedules.

@@ -48,13 +48,16 @@ func (t eventRecorder) Eventf(o runtime.Object, kind, reason, format string, arg
 }
 
 // AnnotatedEventf implements record.EventRecorder.
-func (t eventRecorder) AnnotatedEventf(o runtime.Object, _ map[string]string, kind, reason, format string, args ...any) {
+func (t eventRecorder) AnnotatedEventf(
+	o runtime.Object, _ map[string]string, kind, reason, format string, args ...any,
+) {
 	t.Event(o, kind, reason, fmt.Sprintf(format, args...))
 }
 
 // writesThatNeedEvents are the kinds of writes that an Event must explain, besides destructive writes.
 var writesThatNeedEvents = []string{
-	"patch statefulsets", "patch deployments", "patch services", "patch poddisruptionbudgets", "patch horizontalpodautoscalers", "patch networkpolicies",
+	"patch statefulsets", "patch deployments", "patch services", "patch poddisruptionbudgets",
+	"patch horizontalpodautoscalers", "patch networkpolicies",
 	sim.AddMember + " member", sim.InitCluster + " system",
 }
 

@@ -52,7 +52,9 @@ func TestEvictionWhilePausedOrAway(t *testing.T) {
 		} {
 			t.Run(name+", "+next, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					r := newRun(t, &Workload{Name: "evictions", Begin: func(*Run) {}, StopsMembers: true, MayStopLeaders: true})
+					r := newRun(t, &Workload{
+						Name: "evictions", Begin: func(*Run) {}, StopsMembers: true, MayStopLeaders: true,
+					})
 					r.op = r.startOperator()
 					defer func() { r.op.stop() }()
 					r.createCluster()

@@ -58,7 +58,8 @@ func TestExplanationsComeTrue(t *testing.T) {
 			written := r.writesAfter(writes)
 			states, writes, unchangedFor = states+1, r.writeCount(), unchangedFor+1
 			for _, x := range written {
-				if last != nil && x.isDestructive() && x.Resource != "horizontalpodautoscalers" && last.Answer == e.Answer && !strings.Contains(e.Answer, "working") {
+				if last != nil && x.isDestructive() && x.Resource != "horizontalpodautoscalers" &&
+					last.Answer == e.Answer && !strings.Contains(e.Answer, "working") {
 					r.reportViolation("%s, although explain says: %s", x, e.Answer)
 				}
 			}
@@ -71,7 +72,8 @@ func TestExplanationsComeTrue(t *testing.T) {
 			switch status := r.Cluster().Status; {
 			case e.Operation != nil && e.Operation.Step != "" && len(e.Operation.Blocked) == 0:
 				r.reportViolation("nothing happens, although explain says: %s", e.Answer)
-			case (e.Operation == nil) != (status.Operation == nil), e.Operation != nil && e.Operation.Message != status.Operation.Message:
+			case (e.Operation == nil) != (status.Operation == nil),
+				e.Operation != nil && e.Operation.Message != status.Operation.Message:
 				r.reportViolation("the operation is %+v, although explain says: %s", status.Operation, e.Answer)
 			case r.IsReady() != strings.Contains(e.Answer, "all members are ready"):
 				r.reportViolation("the status says %q, although explain says: %s", status.Message, e.Answer)
@@ -91,40 +93,66 @@ type obstacle struct {
 }
 
 var obstacles = []obstacle{
-	{"pause", `spec\.paused`, func(r *Run, present bool) { r.EditSpec(func(s *spec) { s.Paused = present }) }},
-	{"no approval", `kubectl cell approve`, func(r *Run, present bool) {
-		r.EditSpec(func(s *spec) {
-			if s.UpdatePolicy = nil; present {
-				s.UpdatePolicy = &v1alpha1.UpdatePolicy{Mode: "Manual"}
+	{
+		name: "pause", named: `spec\.paused`,
+		set: func(r *Run, present bool) { r.EditSpec(func(s *spec) { s.Paused = present }) },
+	},
+	{
+		name:  "no approval",
+		named: `kubectl cell approve`,
+		set: func(r *Run, present bool) {
+			r.EditSpec(func(s *spec) {
+				if s.UpdatePolicy = nil; present {
+					s.UpdatePolicy = &v1alpha1.UpdatePolicy{Mode: "Manual"}
+				}
+			})
+		},
+	},
+	{
+		name:  "dead node",
+		named: `demo-(pd|store)-0|PD has no (leader|quorum)`,
+		set: func(r *Run, present bool) {
+			if present {
+				r.World.KillNode("node-0")
+			} else {
+				r.World.ReviveNode("node-0")
 			}
-		})
-	}},
-	{"dead node", `demo-(pd|store)-0|PD has no (leader|quorum)`, func(r *Run, present bool) {
-		if present {
-			r.World.KillNode("node-0")
-		} else {
-			r.World.ReviveNode("node-0")
-		}
-	}},
-	{"stores cut off from PD", `(no store|none of the \d stores) reports|0 are up`, func(r *Run, present bool) { r.World.PDIsolated = present }},
-	{"silent PD", `no PD answers`, func(r *Run, present bool) {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		if r.fault.PD = nil; present {
-			r.fault.PD = func(*Run, http.Handler) http.Handler {
-				return http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
+		},
+	},
+	{
+		name: "stores cut off from PD", named: `(no store|none of the \d stores) reports|0 are up`,
+		set: func(r *Run, present bool) { r.World.PDIsolated = present },
+	},
+	{
+		name:  "silent PD",
+		named: `no PD answers`,
+		set: func(r *Run, present bool) {
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			if r.fault.PD = nil; present {
+				r.fault.PD = func(*Run, http.Handler) http.Handler {
+					return http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
+				}
 			}
-		}
-	}},
-	// The other obstacles hold up no operation of PDs or stores, so explain must not blame them in place of those above.
-	{"cordoned spare node", `node-5`, func(r *Run, present bool) { r.World.SetCordoned("node-5", present) }},
-	{"unready proxies", `proxy pods`, func(r *Run, present bool) {
-		r.World.IsStarved = func(p *corev1.Pod) bool { return present && strings.Contains(p.Name, "proxy") }
-	}},
+		},
+	},
+	// The other obstacles hold up no operation of PDs or stores, so explain must not blame them in place of those
+	// above.
+	{
+		name: "cordoned spare node", named: `node-5`,
+		set: func(r *Run, present bool) { r.World.SetCordoned("node-5", present) },
+	},
+	{
+		name:  "unready proxies",
+		named: `proxy pods`,
+		set: func(r *Run, present bool) {
+			r.World.IsStarved = func(p *corev1.Pod) bool { return present && strings.Contains(p.Name, "proxy") }
+		},
+	},
 }
 
-// Two obstacles appear during an operation, and explain blames one of them. Without the other obstacle, the cluster still
-// does not become ready. Without the blamed obstacle, the operation finishes.
+// Two obstacles appear during an operation, and explain blames one of them. Without the other obstacle, the cluster
+// still does not become ready. Without the blamed obstacle, the operation finishes.
 func TestExplainNamesTheObstacle(t *testing.T) {
 	t.Parallel()
 	schedule := 0
@@ -138,11 +166,12 @@ func TestExplainNamesTheObstacle(t *testing.T) {
 					if schedule++; !isFullRun() && schedule%13 != 0 {
 						continue
 					}
-					t.Run(fmt.Sprintf("%s, %s and %s in second %d", w.Name, a.name, b.name, second), func(t *testing.T) {
-						t.Parallel()
-						triedTotal.Add(1)
-						synctest.Test(t, func(t *testing.T) { checkBlame(t, w, second, a, b) })
-					})
+					t.Run(fmt.Sprintf("%s, %s and %s in second %d", w.Name, a.name, b.name, second),
+						func(t *testing.T) {
+							t.Parallel()
+							triedTotal.Add(1)
+							synctest.Test(t, func(t *testing.T) { checkBlame(t, w, second, a, b) })
+						})
 				}
 			}
 		}
@@ -175,7 +204,8 @@ func checkBlame(t *testing.T, w *Workload, second int, blamed, other obstacle) {
 	r.advance(stallTime)
 	require.False(t, r.IsReady(), "the obstacle was %s, but explain said: %s", other.name, e.Answer)
 	if e.Operation != nil {
-		require.NotNil(t, r.explain().Operation, "the operation waited for %s, but explain said: %s", other.name, e.Answer)
+		require.NotNil(t, r.explain().Operation, "the operation waited for %s, but explain said: %s",
+			other.name, e.Answer)
 	}
 	require.Regexp(t, blamed.named, r.explain().Answer, "explain does not blame the last obstacle")
 

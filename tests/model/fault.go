@@ -113,7 +113,9 @@ var failureModes = []failureMode{
 	{"too many requests", func(w Write) Verdict {
 		if w.To == toPD {
 			if w.Resource == "member" {
-				return Fail(&pdRefusal{http.StatusServiceUnavailable, `{"code":14,"message":"etcdserver: unhealthy cluster"}`})
+				return Fail(&pdRefusal{
+					http.StatusServiceUnavailable, `{"code":14,"message":"etcdserver: unhealthy cluster"}`,
+				})
 			}
 			return Fail(&pdRefusal{http.StatusOK, `{"code":1,"error":"not now","value":null}`})
 		}

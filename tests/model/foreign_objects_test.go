@@ -21,7 +21,9 @@ import (
 // runAndRecover runs do on a ready cluster, and requires that the cluster recovers.
 func runAndRecover(t *testing.T, name string, do func(*Run)) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRun(t, &Workload{Name: name, Spec: shortPeriods, Begin: func(*Run) {}, StopsMembers: true, MayStopLeaders: true})
+		r := newRun(t, &Workload{
+			Name: name, Spec: shortPeriods, Begin: func(*Run) {}, StopsMembers: true, MayStopLeaders: true,
+		})
 		r.op = r.startOperator()
 		defer func() { r.op.stop() }()
 		r.createCluster()
@@ -29,7 +31,8 @@ func runAndRecover(t *testing.T, name string, do func(*Run)) {
 		r.advance(30)
 		r.armFault(Fault{Name: name, StopsMembers: true})
 		do(r)
-		require.True(t, r.advanceUntil(startupLimit, r.IsReady), "the cluster does not recover: %s", r.Cluster().Status.Message)
+		require.True(t, r.advanceUntil(startupLimit, r.IsReady), "the cluster does not recover: %s",
+			r.Cluster().Status.Message)
 	})
 }
 
@@ -38,7 +41,9 @@ func runAndRecover(t *testing.T, name string, do func(*Run)) {
 func TestStrayPodDuringReplacement(t *testing.T) {
 	runAndRecover(t, "stray pod", func(r *Run) {
 		p := sim.Read[corev1.Pod](r.API, sim.Namespace, "demo-pd-0").DeepCopy()
-		p.ObjectMeta = metav1.ObjectMeta{Namespace: p.Namespace, Name: "x-1", Labels: p.Labels, CreationTimestamp: p.CreationTimestamp}
+		p.ObjectMeta = metav1.ObjectMeta{
+			Namespace: p.Namespace, Name: "x-1", Labels: p.Labels, CreationTimestamp: p.CreationTimestamp,
+		}
 		p.Status.PodIP = "10.9.9.9"
 		for i := range p.Spec.Volumes {
 			if c := p.Spec.Volumes[i].PersistentVolumeClaim; c != nil {
@@ -92,6 +97,8 @@ func (r *Run) createStrayPod() {
 	labels[naming.LabelManagedBy] = naming.ManagedBy
 	r.API.Create(&corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Namespace: sim.Namespace, Name: strayPod, Labels: labels},
-		Spec:       corev1.PodSpec{NodeSelector: map[string]string{"tenant": "x"}, Containers: []corev1.Container{{Name: "x"}}},
+		Spec: corev1.PodSpec{
+			NodeSelector: map[string]string{"tenant": "x"}, Containers: []corev1.Container{{Name: "x"}},
+		},
 	})
 }

@@ -30,7 +30,8 @@ func (r *Run) checkHealth() {
 		case err != nil:
 			r.reportViolation("nobody can tell the health of the cluster: %v", err)
 		case !verdict.Agrees():
-			r.reportViolation("kstatus calls the cluster %s, and Argo CD %q: %s", verdict.KStatus, verdict.Argo, c.Status.Message)
+			r.reportViolation("kstatus calls the cluster %s, and Argo CD %q: %s", verdict.KStatus,
+				verdict.Argo, c.Status.Message)
 		case verdict.KStatus == status.CurrentStatus && !isReady(c):
 			r.reportViolation("kstatus takes the cluster for done, and it is not ready: %s", c.Status.Message)
 		case verdict.KStatus == status.CurrentStatus:

@@ -18,7 +18,9 @@ import (
 )
 
 // everyFiveMinutes is a window that is closed when a workload begins, and closes in the middle of most updates.
-var everyFiveMinutes = v1alpha1.UpdateWindow{Schedule: "3-59/5 * * * *", Duration: metav1.Duration{Duration: time.Minute}}
+var everyFiveMinutes = v1alpha1.UpdateWindow{
+	Schedule: "3-59/5 * * * *", Duration: metav1.Duration{Duration: time.Minute},
+}
 
 func isInWindow(now time.Time) bool { return now.Minute()%5 == 3 }
 

@@ -13,7 +13,8 @@ import (
 // quickWindowWorkloads are the workloads of a quick run.
 var quickWindowWorkloads = []string{"upgrade all", "store 5 to 3", "upgrade in a failover"}
 
-// Whatever happens to a cluster, members restart for a new spec, and are removed, only in a window. Repairs do not wait.
+// Whatever happens to a cluster, members restart for a new spec, and are removed, only in a window. Repairs do not
+// wait.
 func TestUpdateWindows(t *testing.T) {
 	forEachWorkload(t, func(t *testing.T, w *Workload) {
 		if !isFullRun() && !slices.Contains(quickWindowWorkloads, w.Name) {

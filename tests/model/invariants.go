@@ -27,7 +27,8 @@ func (r *Run) checkWrite(w Write) {
 			r.reportViolation("%s without a UID", w)
 		}
 	}
-	if w.To == toKubernetes && !w.isOfStatus() && r.pausedFor > 10 && !r.seesOldView && r.Cluster() != nil && r.Cluster().Spec.Paused {
+	if w.To == toKubernetes && !w.isOfStatus() && r.pausedFor > 10 && !r.seesOldView && r.Cluster() != nil &&
+		r.Cluster().Spec.Paused {
 		r.reportViolation("%s while the cluster is paused", w)
 	}
 	r.checkWindow(w)
@@ -96,7 +97,8 @@ func (r *Run) checkPodDeletion(w Write) {
 	switch naming.Component(p.Labels[naming.LabelComponent]) {
 	case naming.PD:
 		// A quorum without a leader is useless.
-		if len(r.World.PD.MemberInfos()) > 2 && r.World.HasQuorum() && !r.World.HasQuorumWithout(w.Name) && !(r.Workload.Remediates && r.World.PD.Leader() == "") {
+		if len(r.World.PD.MemberInfos()) > 2 && r.World.HasQuorum() && !r.World.HasQuorumWithout(w.Name) &&
+			!(r.Workload.Remediates && r.World.PD.Leader() == "") {
 			r.reportViolation("PD loses its quorum with pod %s", w.Name)
 		}
 	case naming.Store:
@@ -116,7 +118,8 @@ func (r *Run) checkStoreStop(pod string, leading bool) {
 			stores++
 		}
 		// The operator may not yet know of a store that has just been lost.
-		running[x.ID] = x.ID != s.ID && (x.Running || !r.mustKnowMissing(naming.PodAtAddress(sim.Cluster, naming.Store, x.Address)))
+		running[x.ID] = x.ID != s.ID &&
+			(x.Running || !r.mustKnowMissing(naming.PodAtAddress(sim.Cluster, naming.Store, x.Address)))
 	}
 	for _, c := range r.World.PD.CellInfos() {
 		if !slices.Contains(c.Peers, s.ID) {
@@ -141,7 +144,8 @@ func (r *Run) checkStoreStop(pod string, leading bool) {
 // checkClaimDeletion checks that no live member loses its volume.
 func (r *Run) checkClaimDeletion(w Write) {
 	pod := strings.TrimPrefix(w.Name, naming.DataVolume+"-")
-	if r.World.PD == nil || !preconditionsHold(r, w) || sim.Read[corev1.PersistentVolumeClaim](r.API, sim.Namespace, w.Name) == nil {
+	if r.World.PD == nil || !preconditionsHold(r, w) ||
+		sim.Read[corev1.PersistentVolumeClaim](r.API, sim.Namespace, w.Name) == nil {
 		return
 	}
 	if s := r.storeOfPod(pod); s != nil {
@@ -150,7 +154,8 @@ func (r *Run) checkClaimDeletion(w Write) {
 	m := r.memberOfPod(pod)
 	for _, other := range r.World.PD.MemberInfos() {
 		if m != nil && other.ID != m.ID && !other.Running {
-			r.reportViolation("claim %s of a PD member is deleted while member %s does not run, so that it could not join again", w.Name, other.PeerURL)
+			r.reportViolation("claim %s of a PD member is deleted while member %s does not run, "+
+				"so that it could not join again", w.Name, other.PeerURL)
 		}
 	}
 	claim := sim.Read[corev1.PersistentVolumeClaim](r.API, sim.Namespace, w.Name)
@@ -214,9 +219,9 @@ func (r *Run) checkResize(w Write) {
 	}
 }
 
-// checkSuspension checks a write that stops all pods of a StatefulSet, or starts them again. It returns false for any other
-// write. When the others stop, no proxy may serve clients, and no store may be receiving a replica. As many members must
-// start as have stopped.
+// checkSuspension checks a write that stops all pods of a StatefulSet, or starts them again. It returns false for any
+// other write. When the others stop, no proxy may serve clients, and no store may be receiving a replica. As many
+// members must start as have stopped.
 func (r *Run) checkSuspension(component naming.Component, w Write, live *appsv1.StatefulSet, want int32) bool {
 	var set metav1.PartialObjectMetadata
 	_ = json.Unmarshal(w.body.([]byte), &set) // appliedReplicas has read it before
@@ -230,7 +235,8 @@ func (r *Run) checkSuspension(component naming.Component, w Write, live *appsv1.
 		if n := r.countRunning(naming.Proxy); n > 0 {
 			r.reportViolation("all %ss stop while %d proxies serve clients", component, n)
 		}
-		if have, noted := strconv.Itoa(int(*live.Spec.Replicas)), set.Annotations[naming.AnnotationSuspended]; !stopped && noted != have {
+		if have, noted := strconv.Itoa(int(*live.Spec.Replicas)),
+			set.Annotations[naming.AnnotationSuspended]; !stopped && noted != have {
 			r.reportViolation("%s %ss stop, and %s are remembered", have, component, noted)
 		}
 	case !stopped:

@@ -26,17 +26,32 @@ type manualChange struct {
 }
 
 var manualChanges = []manualChange{
-	{name: "a store's pod is deleted", stopsMembers: true, do: func(r *Run) { deleteObject[corev1.Pod](r, "demo-store-0", nil) }},
-	{name: "a PD's pod is deleted", stopsMembers: true, do: func(r *Run) { deleteObject[corev1.Pod](r, "demo-pd-0", nil) }},
-	{name: "the highest store's pod is deleted", stopsMembers: true, do: func(r *Run) { deleteHighestPod(r, naming.Store) }},
+	{
+		name: "a store's pod is deleted", stopsMembers: true,
+		do: func(r *Run) { deleteObject[corev1.Pod](r, "demo-store-0", nil) },
+	},
+	{
+		name: "a PD's pod is deleted", stopsMembers: true,
+		do: func(r *Run) { deleteObject[corev1.Pod](r, "demo-pd-0", nil) },
+	},
+	{
+		name: "the highest store's pod is deleted", stopsMembers: true,
+		do: func(r *Run) { deleteHighestPod(r, naming.Store) },
+	},
 	{name: "the highest PD's pod is deleted", stopsMembers: true, do: func(r *Run) { deleteHighestPod(r, naming.PD) }},
 	{name: "a proxy's pod is deleted", do: func(r *Run) {
 		if proxies := r.podsOf(naming.Proxy); len(proxies) > 0 {
 			deleteObject[corev1.Pod](r, proxies[0].Name, nil)
 		}
 	}},
-	{name: "the StatefulSet of stores is deleted with its pods", stopsMembers: true, mayColocateMembers: true, do: func(r *Run) { deleteObject[appsv1.StatefulSet](r, "demo-store", nil) }},
-	{name: "the StatefulSet of PDs is deleted with its pods", stopsMembers: true, mayColocateMembers: true, do: func(r *Run) { deleteObject[appsv1.StatefulSet](r, "demo-pd", nil) }},
+	{
+		name: "the StatefulSet of stores is deleted with its pods", stopsMembers: true, mayColocateMembers: true,
+		do: func(r *Run) { deleteObject[appsv1.StatefulSet](r, "demo-store", nil) },
+	},
+	{
+		name: "the StatefulSet of PDs is deleted with its pods", stopsMembers: true, mayColocateMembers: true,
+		do: func(r *Run) { deleteObject[appsv1.StatefulSet](r, "demo-pd", nil) },
+	},
 	{name: "the StatefulSet of stores is deleted alone", do: func(r *Run) {
 		orphan := metav1.DeletePropagationOrphan
 		deleteObject[appsv1.StatefulSet](r, "demo-store", &orphan)
@@ -51,7 +66,10 @@ var manualChanges = []manualChange{
 			r.API.Replace(s, false)
 		}
 	}},
-	{name: "a store's program is killed", stopsMembers: true, do: func(r *Run) { r.World.CrashProgram("demo-store-0") }},
+	{
+		name: "a store's program is killed", stopsMembers: true,
+		do: func(r *Run) { r.World.CrashProgram("demo-store-0") },
+	},
 	{name: "a PD's program is killed", stopsMembers: true, do: func(r *Run) { r.World.CrashProgram("demo-pd-0") }},
 }
 
@@ -95,7 +113,9 @@ func TestPodQuotaExceeded(t *testing.T) {
 		c := newCampaign(t, "refused", w, 20)
 		c.fullShare, c.mayDiffer = 4, true
 		for _, x := range c.undisturbed.Writes {
-			c.try(manualChangeAt(x.N, manualChange{name: "the quota of pods is used up", do: func(r *Run) { r.World.RefusePods(time.Minute) }}))
+			c.try(manualChangeAt(x.N, manualChange{
+				name: "the quota of pods is used up", do: func(r *Run) { r.World.RefusePods(time.Minute) },
+			}))
 		}
 		c.logSummary()
 	})
@@ -104,7 +124,8 @@ func TestPodQuotaExceeded(t *testing.T) {
 func manualChangeAt(n int, d manualChange) Fault {
 	struck := false
 	return Fault{
-		Name: fmt.Sprintf("%s at write %d", d.name, n), StopsMembers: d.stopsMembers, MayColocateMembers: d.mayColocateMembers,
+		Name: fmt.Sprintf("%s at write %d", d.name, n), StopsMembers: d.stopsMembers,
+		MayColocateMembers: d.mayColocateMembers,
 		Write: func(_ *Run, _ int, w Write) Verdict {
 			struck = struck || w.N == n
 			return Verdict{}

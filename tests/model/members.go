@@ -117,7 +117,8 @@ func (r *Run) missingPods() (names []string) {
 
 // isServing reports whether a pod is ready, or would be if its probe had enough CPU.
 func (r *Run) isServing(p *corev1.Pod) bool {
-	return observed.IsPodReady(p) || p.DeletionTimestamp == nil && r.World.IsStarved != nil && r.World.IsStarved(p) && r.World.IsProgramRunning(p.Name)
+	return observed.IsPodReady(p) || p.DeletionTimestamp == nil && r.World.IsStarved != nil && r.World.IsStarved(p) &&
+		r.World.IsProgramRunning(p.Name)
 }
 
 // storeOfPod returns the store of a pod, or nil. It ignores tombstones.

@@ -55,7 +55,10 @@ type Count struct{ Created, Deleted int }
 func (r *Run) newOutcome(failure string) *Outcome {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	out := &Outcome{Failure: failure, Violations: r.violations, Writes: r.writes, RecordedEvents: r.recordedEvents, Seconds: r.Seconds, Counts: map[string]Count{}}
+	out := &Outcome{
+		Failure: failure, Violations: r.violations, Writes: r.writes, RecordedEvents: r.recordedEvents,
+		Seconds: r.Seconds, Counts: map[string]Count{},
+	}
 	out.Changes = r.API.ChangesAfter(r.startVersion)
 	for _, e := range out.Changes {
 		if e.Name.Namespace == "elsewhere" {
@@ -99,14 +102,16 @@ func (o *Outcome) Diff(undisturbed *Outcome, wiped string) string {
 	var out []string
 	for _, name := range slices.Sorted(maps.Keys(mergeCounts(o.Counts, undisturbed.Counts))) {
 		have, want := o.Counts[name], undisturbed.Counts[name]
-		if wiped != "" && strings.HasSuffix(name, wiped) && equalOrOneLess(have.Created, want.Created) && equalOrOneLess(have.Deleted, want.Deleted) {
+		if wiped != "" && strings.HasSuffix(name, wiped) && equalOrOneLess(have.Created, want.Created) &&
+			equalOrOneLess(have.Deleted, want.Deleted) {
 			continue
 		}
 		if wiped != "" && strings.HasSuffix(name, spareStore) && want == (Count{}) && have.Created == 1 {
 			continue
 		}
 		if have != want {
-			out = append(out, fmt.Sprintf("%s was created %d times and deleted %d times, undisturbed %d and %d", name, have.Created, have.Deleted, want.Created, want.Deleted))
+			out = append(out, fmt.Sprintf("%s was created %d times and deleted %d times, undisturbed %d and %d",
+				name, have.Created, have.Deleted, want.Created, want.Deleted))
 		}
 	}
 	if end := o.DiffFinalState(undisturbed, wiped); end != "" {
@@ -126,9 +131,11 @@ func (o *Outcome) DiffFinalState(undisturbed *Outcome, wiped string) string {
 	spread := "condition " + v1alpha1.ConditionSpread + "="
 	// isLeftover matches the remains of a replaced volume, and the volume and claim of a removed spare.
 	isLeftover := func(line string) bool {
-		return strings.HasPrefix(line, "volume of "+naming.DataVolume+"-"+wiped+" ") && strings.Contains(line, string(corev1.VolumeReleased)) ||
+		return strings.HasPrefix(line, "volume of "+naming.DataVolume+"-"+wiped+" ") &&
+			strings.Contains(line, string(corev1.VolumeReleased)) ||
 			strings.HasPrefix(line, "volume of "+naming.DataVolume+"-"+sim.Cluster+"-"+spareStore+" ") ||
-			strings.HasPrefix(line, "v1.PersistentVolumeClaim ") && strings.Contains(line, naming.AnnotationRetired) && strings.Contains(line, sim.Cluster+"-"+spareStore+`"`)
+			strings.HasPrefix(line, "v1.PersistentVolumeClaim ") && strings.Contains(line, naming.AnnotationRetired) &&
+				strings.Contains(line, sim.Cluster+"-"+spareStore+`"`)
 	}
 	ignored := func(line string) bool {
 		return wiped != "" && isLeftover(line) || o.mayColocateMembers && strings.HasPrefix(line, spread)
@@ -175,10 +182,13 @@ func (r *Run) currentState() []string {
 		if p.Labels[naming.LabelComponent] == string(naming.Proxy) {
 			name = "of proxy"
 		}
-		out = append(out, fmt.Sprintf("pod %s image=%s ready=%v annotations=%v labels=%v", name, p.Spec.Containers[0].Image, kubeview.IsPodReady(p), comparableEntries(p.Annotations), comparableEntries(p.Labels)))
+		out = append(out, fmt.Sprintf("pod %s image=%s ready=%v annotations=%v labels=%v", name,
+			p.Spec.Containers[0].Image, kubeview.IsPodReady(p), comparableEntries(p.Annotations),
+			comparableEntries(p.Labels)))
 	}
 	for _, v := range sim.ReadAll[corev1.PersistentVolume](r.API, "") {
-		out = append(out, fmt.Sprintf("volume of %s %s %s labels=%v", v.Spec.ClaimRef.Name, v.Spec.PersistentVolumeReclaimPolicy, v.Status.Phase, comparableEntries(v.Labels)))
+		out = append(out, fmt.Sprintf("volume of %s %s %s labels=%v", v.Spec.ClaimRef.Name,
+			v.Spec.PersistentVolumeReclaimPolicy, v.Status.Phase, comparableEntries(v.Labels)))
 	}
 	out = append(out, r.elasticellState()...)
 	if c := r.Cluster(); c != nil {
@@ -213,8 +223,11 @@ func (r *Run) elasticellState() []string {
 }
 
 // volatileKeys are labels and annotations whose values vary from run to run.
-var volatileKeys = map[string]bool{naming.AnnotationZone: true, naming.AnnotationRack: true, naming.AnnotationEvicting: true, naming.AnnotationRetired: true,
-	naming.AnnotationReplacing: true, naming.LabelMemberID: true, naming.LabelStoreID: true}
+var volatileKeys = map[string]bool{
+	naming.AnnotationZone: true, naming.AnnotationRack: true, naming.AnnotationEvicting: true,
+	naming.AnnotationRetired:   true,
+	naming.AnnotationReplacing: true, naming.LabelMemberID: true, naming.LabelStoreID: true,
+}
 
 // ignoredKeys are annotations that may outlive the operation that set them.
 var ignoredKeys = map[string]bool{naming.AnnotationEvicting: true, naming.AnnotationInterrupted: true}
@@ -244,7 +257,10 @@ func appendStates[T any, P interface {
 			panic(err) // impossible for Kubernetes' own types
 		}
 		delete(u, "status")
-		m := map[string]any{"name": o.GetName(), "labels": comparableEntries(o.GetLabels()), "annotations": comparableEntries(o.GetAnnotations()), "deleting": o.GetDeletionTimestamp() != nil}
+		m := map[string]any{
+			"name": o.GetName(), "labels": comparableEntries(o.GetLabels()),
+			"annotations": comparableEntries(o.GetAnnotations()), "deleting": o.GetDeletionTimestamp() != nil,
+		}
 		for _, ref := range o.GetOwnerReferences() {
 			m["owner"] = ref.Kind + " " + ref.Name
 		}
@@ -297,7 +313,8 @@ func (r *Run) describeFailure() []string {
 			out = append(out, fmt.Sprintf("operation %s %s %s: %s", o.Type, o.Target, o.Step, o.Message))
 		}
 		for _, x := range c.Status.Conditions {
-			out = append(out, fmt.Sprintf("%s=%s %s generation %d of %d: %s", x.Type, x.Status, x.Reason, x.ObservedGeneration, c.Generation, x.Message))
+			out = append(out, fmt.Sprintf("%s=%s %s generation %d of %d: %s", x.Type, x.Status, x.Reason,
+				x.ObservedGeneration, c.Generation, x.Message))
 		}
 	}
 	for _, p := range sim.ReadAll[corev1.Pod](r.API, sim.Namespace) {
@@ -307,10 +324,12 @@ func (r *Run) describeFailure() []string {
 				why = s.State.Waiting.Reason + ": " + s.State.Waiting.Message
 			}
 		}
-		out = append(out, fmt.Sprintf("pod %s on %q ready=%v ending=%v %s", p.Name, p.Spec.NodeName, kubeview.IsPodReady(p), p.DeletionTimestamp != nil, why))
+		out = append(out, fmt.Sprintf("pod %s on %q ready=%v ending=%v %s", p.Name, p.Spec.NodeName,
+			kubeview.IsPodReady(p), p.DeletionTimestamp != nil, why))
 	}
 	for _, c := range sim.ReadAll[corev1.PersistentVolumeClaim](r.API, sim.Namespace) {
-		out = append(out, fmt.Sprintf("claim %s %v ending=%v", c.Name, comparableEntries(c.Annotations), c.DeletionTimestamp != nil))
+		out = append(out,
+			fmt.Sprintf("claim %s %v ending=%v", c.Name, comparableEntries(c.Annotations), c.DeletionTimestamp != nil))
 	}
 	if pd := r.World.PD; pd != nil {
 		out = append(out, "PD's leader "+pd.Leader())

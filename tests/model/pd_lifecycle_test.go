@@ -54,7 +54,9 @@ func TestScalePDs(t *testing.T) {
 func TestReclaimPDVolumes(t *testing.T) {
 	runScript(t, Workload{Spec: specWith(pdReplicas(5), reclaimVolumes)}, func(r *Run) {
 		r.scalePDs(3)
-		r.await("the PVCs are gone", func() bool { return r.claim(naming.PD, 3) == nil && r.claim(naming.PD, 4) == nil })
+		r.await("the PVCs are gone", func() bool {
+			return r.claim(naming.PD, 3) == nil && r.claim(naming.PD, 4) == nil
+		})
 		assert.NotNil(t, r.claim(naming.PD, 2))
 	})
 }

@@ -45,8 +45,15 @@ var pdTroubles = []pdTrouble{
 	{name: "freshly elected", begin: func(r *Run) { r.World.ElectAnotherLeader() }, end: doNothing},
 	{name: "not hearing of the stores", begin: doNothing, end: doNothing, falsify: withoutHeartbeats},
 	{name: "saying that stores hold nothing", begin: doNothing, end: doNothing, falsify: withoutCells},
-	{name: "cut off from the stores", begin: func(r *Run) { r.World.PDIsolated = true }, end: func(r *Run) { r.World.PDIsolated = false }},
-	{name: "starved with the stores", begin: func(r *Run) { r.World.IsStarved = func(*corev1.Pod) bool { return true } }, end: func(r *Run) { r.World.IsStarved = nil }},
+	{
+		name: "cut off from the stores", begin: func(r *Run) { r.World.PDIsolated = true },
+		end: func(r *Run) { r.World.PDIsolated = false },
+	},
+	{
+		name:  "starved with the stores",
+		begin: func(r *Run) { r.World.IsStarved = func(*corev1.Pod) bool { return true } },
+		end:   func(r *Run) { r.World.IsStarved = nil },
+	},
 	{name: "losing a store's Down", begin: func(r *Run) {
 		for _, s := range r.World.PD.StoreInfos() {
 			r.World.PD.RaceNextDown(s.ID)

@@ -22,8 +22,8 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/tools/plan"
 )
 
-// After an edit, the operator does what the plan says: the same steps with the same members, in the same order, and with the
-// same end.
+// After an edit, the operator does what the plan says: the same steps with the same members, in the same order, and
+// with the same end.
 func TestPlansComeTrue(t *testing.T) {
 	n, first := chooseSeeds(12, 3000)
 	const lanes = 2
@@ -38,7 +38,8 @@ func TestPlansComeTrue(t *testing.T) {
 				triedTotal.Add(1)
 				if problem := comparePlan(t, s, &steps); problem != "" {
 					failed++
-					t.Errorf("seed %d: %s\nagain: go test -C tests ./model -run TestPlansComeTrue -seed=%d -seeds=1", s, problem, s)
+					t.Errorf("seed %d: %s\nagain: go test -C tests ./model -run TestPlansComeTrue -seed=%d -seeds=1",
+						s, problem, s)
 				}
 			}
 		})
@@ -77,7 +78,8 @@ func comparePlan(t *testing.T, seed uint64, steps *atomic.Int64) (problem string
 		done := func() bool { return r.Seconds > 5 && r.IsReady() && r.isQuietFor(15) }
 		ready := r.advanceUntil(recoveryLimit, done)
 		if want, have := stepNames(p.Steps), stepNames(r.recorder.Steps()); want != have {
-			problem = fmt.Sprintf("the plan, which ends %s (%s):\n%s\nwhat the operator did:\n%s", p.End, p.EndMessage, want, have)
+			problem = fmt.Sprintf("the plan, which ends %s (%s):\n%s\nwhat the operator did:\n%s", p.End,
+				p.EndMessage, want, have)
 		} else if ready != (p.End == plan.Ready || p.End == plan.Suspended) && !edited.Spec.Paused {
 			problem = fmt.Sprintf("the plan ends %s (%s), and the cluster is ready: %v", p.End, p.EndMessage, ready)
 		}
@@ -87,19 +89,23 @@ func comparePlan(t *testing.T, seed uint64, steps *atomic.Int64) (problem string
 
 // capture captures the cluster as kubectl cell does.
 func (r *Run) capture() *capture.Capture {
-	c, err := capture.Read(context.Background(), capture.Clients{Kube: r.API.OtherKube, Cells: r.API.OtherCells}, sim.Namespace, sim.Cluster)
+	c, err := capture.Read(context.Background(), capture.Clients{Kube: r.API.OtherKube, Cells: r.API.OtherCells},
+		sim.Namespace, sim.Cluster)
 	require.NoError(r.T, err)
 	c.Operator = &capture.Operator{LauncherImage: launcherImage, ClusterResources: true}
 	r.mu.Lock()
-	c.Cluster.ManagedFields = []metav1.ManagedFieldsEntry{{Subresource: "status", Time: &metav1.Time{Time: r.statusWrittenAt}}}
+	c.Cluster.ManagedFields = []metav1.ManagedFieldsEntry{{
+		Subresource: "status", Time: &metav1.Time{Time: r.statusWrittenAt},
+	}}
 	r.mu.Unlock()
-	require.NoError(r.T, c.AskPD(context.Background(), func([]corev1.Pod) pdapi.Factory { return r.World.PDClients(r.withPDFault) }))
+	require.NoError(r.T,
+		c.AskPD(context.Background(), func([]corev1.Pod) pdapi.Factory { return r.World.PDClients(r.withPDFault) }))
 	c.Cluster.ManagedFields = nil
 	return c
 }
 
-// stepNames returns what happens to which members, one step a line. It leaves out the leaders that move away right before
-// a store is removed: only PD decides whether a restarted store leads cells again by then.
+// stepNames returns what happens to which members, one step a line. It leaves out the leaders that move away right
+// before a store is removed: only PD decides whether a restarted store leads cells again by then.
 func stepNames(steps []*plan.Step) string {
 	var lines []string
 	for i, s := range steps {

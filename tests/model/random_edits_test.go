@@ -18,7 +18,8 @@ import (
 )
 
 var (
-	seed  = flag.Uint64("seed", 0, "the seed of the first sequence of edits; 0 for 1, or in a full run for a random one")
+	seed = flag.Uint64("seed", 0,
+		"the seed of the first sequence of edits; 0 for 1, or in a full run for a random one")
 	seeds = flag.Int("seeds", 0, "how many sequences of edits are tried; 0 for as many as is usual")
 )
 
@@ -42,8 +43,8 @@ var randomEdits = []func(*rand.Rand, *spec){
 	},
 }
 
-// chooseSeeds returns how many random runs a test makes, and the seed of the first one. Quick runs always try the same seeds,
-// so that only a change of the code makes them fail. Full runs try others each time. The flags take precedence.
+// chooseSeeds returns how many random runs a test makes, and the seed of the first one. Quick runs always try the same
+// seeds, so that only a change of the code makes them fail. Full runs try others each time. The flags take precedence.
 func chooseSeeds(quick, full int) (n int, first uint64) {
 	n, first = quick, 1
 	if isFullRun() {
@@ -73,7 +74,8 @@ func TestChangesOfMind(t *testing.T) {
 				if problem := out.problem(); problem != "" {
 					failed++
 					failures.Add(1)
-					t.Errorf("seed %d: %s\nagain: go test -C tests ./model -run TestChangesOfMind -seed=%d -seeds=1", s, problem, s)
+					t.Errorf("seed %d: %s\nagain: go test -C tests ./model -run TestChangesOfMind -seed=%d -seeds=1",
+						s, problem, s)
 				}
 			}
 		})
@@ -99,12 +101,14 @@ func randomWorkload(seed uint64) *Workload {
 	}
 	final := spec{}
 	return &Workload{
-		Name: fmt.Sprintf("seed %d", seed), Spec: shortPeriods, MinSeconds: last + 2, MaxSpares: 2, StopsMembers: lost >= 0,
-		Begin: func(r *Run) { final = *r.Cluster().Spec.DeepCopy() },
+		Name: fmt.Sprintf("seed %d", seed), Spec: shortPeriods, MinSeconds: last + 2, MaxSpares: 2,
+		StopsMembers: lost >= 0,
+		Begin:        func(r *Run) { final = *r.Cluster().Spec.DeepCopy() },
 		EachSecond: func(r *Run) {
 			// PD must not lose its quorum for good. That would happen with two members,
 			// or with three while one is down.
-			if pod := naming.Pod(sim.Cluster, component, 1); lost >= 0 && r.Seconds >= lost && (component != naming.PD || r.memberOfPod(pod) != nil && r.World.HasQuorumWithout(pod)) {
+			if pod := naming.Pod(sim.Cluster, component, 1); lost >= 0 && r.Seconds >= lost &&
+				(component != naming.PD || r.memberOfPod(pod) != nil && r.World.HasQuorumWithout(pod)) {
 				r.World.WipeVolume(component, 1)
 				lost = -1
 			}

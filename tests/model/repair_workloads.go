@@ -71,7 +71,8 @@ func wedgedPDs(name string, oneLost bool) *Workload {
 		w.MaxSpares = 1
 		w.EachSecond = atSecond(150, func(r *Run) {
 			now := r.podUIDs()
-			if r.World.PD.Leader() == "" && now["demo-pd-0"] == before["demo-pd-0"] && now["demo-pd-1"] == before["demo-pd-1"] {
+			if r.World.PD.Leader() == "" && now["demo-pd-0"] == before["demo-pd-0"] &&
+				now["demo-pd-1"] == before["demo-pd-1"] {
 				r.reportViolation("nobody has been restarted for want of a leader")
 			}
 			r.World.TaintOutOfService(r.World.FirstDeadNode())
@@ -104,7 +105,9 @@ func badPDImage(name, image string) *Workload {
 			if pod := naming.Pod(sim.Cluster, naming.PD, i); now[pod] != before[pod] {
 				changed++
 			}
-			if claim := sim.Read[corev1.PersistentVolumeClaim](r.API, sim.Namespace, naming.Claim(sim.Cluster, naming.PD, i)); claim != nil {
+			claim := sim.Read[corev1.PersistentVolumeClaim](r.API, sim.Namespace,
+				naming.Claim(sim.Cluster, naming.PD, i))
+			if claim != nil {
 				claims[claim.UID] = true
 			}
 		}

@@ -33,7 +33,8 @@ func TestRolloutRestart(t *testing.T) {
 				ask(&set.Spec.Template)
 				r.API.Replace(set, true)
 			}
-			d := sim.Read[appsv1.Deployment](r.API, sim.Namespace, naming.Workload(sim.Cluster, naming.Proxy)).DeepCopy()
+			d := sim.Read[appsv1.Deployment](r.API, sim.Namespace,
+				naming.Workload(sim.Cluster, naming.Proxy)).DeepCopy()
 			ask(&d.Spec.Template)
 			r.API.Replace(d, true)
 		},

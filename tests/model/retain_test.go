@@ -27,10 +27,12 @@ func TestChangeToRetainedClaims(t *testing.T) {
 		resource string
 		follows  bool
 	}{
-		"all goes well":                        {func(*Run) {}, "", true},
-		"the write to a claim fails once":      {func(*Run) {}, "persistentvolumeclaims", true},
-		"the write to a volume fails once":     {func(*Run) {}, "persistentvolumes", true},
-		"the cluster is paused":                {func(r *Run) { r.EditSpec(func(s *spec) { s.Paused = true }) }, "", false},
+		"all goes well":                    {func(*Run) {}, "", true},
+		"the write to a claim fails once":  {func(*Run) {}, "persistentvolumeclaims", true},
+		"the write to a volume fails once": {func(*Run) {}, "persistentvolumes", true},
+		"the cluster is paused": {
+			func(r *Run) { r.EditSpec(func(s *spec) { s.Paused = true }) }, "", false,
+		},
 		"PD has begun anew":                    {changeClusterID, "", false},
 		"PD has begun anew, and a write fails": {changeClusterID, "persistentvolumeclaims", false},
 	}
@@ -38,7 +40,9 @@ func TestChangeToRetainedClaims(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := newRun(t, &Workload{Name: "retain", Spec: func(s *spec) {
-					s.PersistentVolumeClaimRetentionPolicy = &v1alpha1.ClaimRetentionPolicy{WhenDeleted: v1alpha1.DeleteClaims}
+					s.PersistentVolumeClaimRetentionPolicy = &v1alpha1.ClaimRetentionPolicy{
+						WhenDeleted: v1alpha1.DeleteClaims,
+					}
 					s.PVReclaimPolicy = corev1.PersistentVolumeReclaimDelete
 				}})
 				r.op = r.startOperator()
@@ -84,7 +88,9 @@ func TestChangeToRetainedClaims(t *testing.T) {
 
 // A user deletes a claim by mistake, and keeps its volume while the pod still holds the claim.
 func TestVolumeOfDeletedClaimIsRetained(t *testing.T) {
-	runAtRest(t, &Workload{Name: "retain", MaxSpares: 1, Spec: func(s *spec) { s.PVReclaimPolicy = corev1.PersistentVolumeReclaimDelete }}, func(r *Run) {
+	runAtRest(t, &Workload{
+		Name: "retain", MaxSpares: 1, Spec: func(s *spec) { s.PVReclaimPolicy = corev1.PersistentVolumeReclaimDelete },
+	}, func(r *Run) {
 		deleteObject[corev1.PersistentVolumeClaim](r, "data-demo-store-1", nil)
 		r.advance(1) // or the operator may see the edit before the deletion
 		r.EditSpec(func(s *spec) { s.PVReclaimPolicy = corev1.PersistentVolumeReclaimRetain })

@@ -117,7 +117,9 @@ func (r *Run) execute(f Fault) *Outcome {
 		r.armFault(f)
 	}
 	r.Workload.Begin(r)
-	done := r.advanceUntil(r.timeLimit(), func() bool { return r.Workload.isDone(r) && r.Seconds > r.Workload.MinSeconds })
+	done := r.advanceUntil(r.timeLimit(), func() bool {
+		return r.Workload.isDone(r) && r.Seconds > r.Workload.MinSeconds
+	})
 	if !done {
 		return r.newOutcome("the workload does not finish")
 	}
@@ -372,5 +374,7 @@ func (r *Run) triggerSync(i int) {
 // newUnrelatedObject returns an object that does not concern the operator.
 func newUnrelatedObject(r *Run) *corev1.ConfigMap {
 	r.unrelatedObjects++
-	return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "elsewhere", Name: fmt.Sprintf("note-%d", r.unrelatedObjects)}}
+	return &corev1.ConfigMap{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "elsewhere", Name: fmt.Sprintf("note-%d", r.unrelatedObjects)},
+	}
 }

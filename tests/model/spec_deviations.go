@@ -48,7 +48,8 @@ func (r *Run) specDeviations() string {
 	}
 	for _, cell := range r.World.PD.CellInfos() {
 		if want := min(r.World.PD.MaxReplicas(), up); len(cell.Peers) != want || len(cell.Pending) > 0 {
-			addDeviation("cell %d has %d replicas, of which %d are being filled, and should have %d", cell.ID, len(cell.Peers), len(cell.Pending), want)
+			addDeviation("cell %d has %d replicas, of which %d are being filled, and should have %d",
+				cell.ID, len(cell.Peers), len(cell.Pending), want)
 		}
 	}
 	pods := map[naming.Component]int32{}
@@ -85,16 +86,21 @@ func (r *Run) unappliedSpec() []string {
 		}
 		return missing
 	}
-	images := map[naming.Component]string{naming.PD: c.Spec.PD.Image, naming.Store: c.Spec.Store.Image, naming.Proxy: c.Spec.Proxy.Image}
+	images := map[naming.Component]string{
+		naming.PD: c.Spec.PD.Image, naming.Store: c.Spec.Store.Image, naming.Proxy: c.Spec.Proxy.Image,
+	}
 	for _, p := range sim.ReadAll[corev1.Pod](r.API, sim.Namespace) {
 		want, ours := images[naming.Component(p.Labels[naming.LabelComponent])]
 		if have := p.Spec.Containers[0].Image; ours && have != want && p.DeletionTimestamp == nil {
 			missing = append(missing, fmt.Sprintf("pod %s runs %s, and the spec asks for %s", p.Name, have, want))
 		}
 	}
-	for component, want := range map[naming.Component]int32{naming.PD: c.Spec.PD.Replicas, naming.Store: c.Spec.Store.Replicas} {
+	for component, want := range map[naming.Component]int32{
+		naming.PD: c.Spec.PD.Replicas, naming.Store: c.Spec.Store.Replicas,
+	} {
 		if set := r.statefulSet(component); set != nil && *set.Spec.Replicas != want {
-			missing = append(missing, fmt.Sprintf("StatefulSet %s has %d replicas, and the spec asks for %d", set.Name, *set.Spec.Replicas, want))
+			missing = append(missing, fmt.Sprintf("StatefulSet %s has %d replicas, and the spec asks for %d",
+				set.Name, *set.Spec.Replicas, want))
 		}
 	}
 	for _, claim := range sim.ReadAll[corev1.PersistentVolumeClaim](r.API, sim.Namespace) {
@@ -104,7 +110,8 @@ func (r *Run) unappliedSpec() []string {
 		}
 		has, want := claim.Status.Capacity[corev1.ResourceStorage], desired.VolumeSize(spec)
 		if has.Cmp(want) < 0 && claim.Annotations[naming.AnnotationRetired] == "" {
-			missing = append(missing, fmt.Sprintf("volume claim %s has %s, and the spec asks for %s", claim.Name, has.String(), want.String()))
+			missing = append(missing, fmt.Sprintf("volume claim %s has %s, and the spec asks for %s",
+				claim.Name, has.String(), want.String()))
 		}
 	}
 	return missing

@@ -13,8 +13,8 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/sim"
 )
 
-// suspendedDuring returns a workload that suspends the cluster some seconds after an edit. The cluster sleeps for longer
-// than a store may be silent, and must then end as the edit demands.
+// suspendedDuring returns a workload that suspends the cluster some seconds after an edit. The cluster sleeps for
+// longer than a store may be silent, and must then end as the edit demands.
 func suspendedDuring(name string, second int, before, change func(*spec)) *Workload {
 	slept := false
 	return &Workload{
@@ -39,8 +39,8 @@ func suspendedDuring(name string, second int, before, change func(*spec)) *Workl
 	}
 }
 
-// A cluster is suspended at rest and in the middle of changes, and the operator crashes before or after any of its writes.
-// When the cluster wakes up, no store is taken for lost, and the change finishes.
+// A cluster is suspended at rest and in the middle of changes, and the operator crashes before or after any of its
+// writes. When the cluster wakes up, no store is taken for lost, and the change finishes.
 func TestSuspension(t *testing.T) {
 	t.Parallel()
 	upgrade := func(s *spec) { s.PD.Image, s.Store.Image, s.Proxy.Image = "pd:2", "store:2", "proxy:2" }

@@ -106,8 +106,12 @@ func Workloads() []*Workload {
 			s.Store.Env, s.Proxy.PriorityClassName = []corev1.EnvVar{{Name: "A", Value: "b"}}, "high"
 			s.Store.Config = &v1alpha1.StoreConfig{CellCapacity: new(int64(1 << 30))}
 		}),
-		withCells(1, newEdit("store 5 to 3 and upgraded, one cell", storeReplicas(5), func(s *spec) { s.Store.Replicas, s.Store.Image = 3, "store:2" })),
-		newEdit("upgrade all", nil, func(s *spec) { s.PD.Image, s.Store.Image, s.Proxy.Image = "pd:2", "store:2", "proxy:2" }),
+		withCells(1, newEdit("store 5 to 3 and upgraded, one cell", storeReplicas(5), func(s *spec) {
+			s.Store.Replicas, s.Store.Image = 3, "store:2"
+		})),
+		newEdit("upgrade all", nil, func(s *spec) {
+			s.PD.Image, s.Store.Image, s.Proxy.Image = "pd:2", "store:2", "proxy:2"
+		}),
 		newEdit("grow volumes", nil, growVolumes),
 		withRemounts(newEdit("grow volumes by restarts", nil, growVolumes)),
 		toggledAutoscaling(),
@@ -123,7 +127,9 @@ func Workloads() []*Workload {
 			s.PD.Config = &v1alpha1.PDConfig{MaxReplicas: new(int32(1))}
 		}, func(s *spec) { s.PD.Image, s.Store.Image, s.Proxy.Image = "pd:2", "store:2", "proxy:2" }),
 		newEdit("proxy 2 to 4", nil, func(s *spec) { s.Proxy.Replicas = new(int32(4)) }),
-		newEdit("proxy 4 to 2", func(s *spec) { s.Proxy.Replicas = new(int32(4)) }, func(s *spec) { s.Proxy.Replicas = new(int32(2)) }),
+		newEdit("proxy 4 to 2", func(s *spec) { s.Proxy.Replicas = new(int32(4)) }, func(s *spec) {
+			s.Proxy.Replicas = new(int32(2))
+		}),
 		relabelledNode(),
 		wedgedPDs("pds are wedged", false),
 		wedgedPDs("pds are wedged, and one is away", true),
@@ -137,7 +143,8 @@ func Workloads() []*Workload {
 		returningNodes("two of five pds away and back", 5, 3, 4),
 		delayedFailover(),
 		upgradeInFailover(),
-		newEdit("store 5 to 3, volumes go", func(s *spec) { s.Store.Replicas, s.EnablePVReclaim = 5, true }, storeReplicas(3)),
+		newEdit("store 5 to 3, volumes go", func(s *spec) { s.Store.Replicas, s.EnablePVReclaim = 5, true },
+			storeReplicas(3)),
 		newEdit("pd 5 to 3, volumes go", func(s *spec) { s.PD.Replicas, s.EnablePVReclaim = 5, true }, pdReplicas(3)),
 		editAndRevert("store 5 to 3 to 5", storeReplicas(5), storeReplicas(3)),
 		ledByLastMember(editAndRevert("pd 5 to 3 to 5", pdReplicas(5), pdReplicas(3))),
@@ -208,7 +215,8 @@ func deletedCluster() *Workload {
 		Name:  "delete",
 		Begin: func(r *Run) { r.API.Delete(r.Cluster(), metav1.DeleteOptions{}) },
 		Done: func(r *Run) bool {
-			return r.Cluster() == nil && len(sim.ReadAll[corev1.Pod](r.API, sim.Namespace)) == 0 && len(sim.ReadAll[corev1.Service](r.API, sim.Namespace)) == 0
+			return r.Cluster() == nil && len(sim.ReadAll[corev1.Pod](r.API, sim.Namespace)) == 0 &&
+				len(sim.ReadAll[corev1.Service](r.API, sim.Namespace)) == 0
 		},
 	}
 }
@@ -256,8 +264,9 @@ func wipedPD() *Workload {
 // wipedStore erases the volume of a store. The store cannot start while PD still knows its address.
 func wipedStore() *Workload {
 	return &Workload{
-		Name: "wiped store", Spec: shortPeriods, MinSeconds: 90, StopsMembers: true, MaxSpares: 1, WipedPod: "demo-store-1",
-		Begin: func(r *Run) { r.World.WipeVolume(naming.Store, 1) },
+		Name: "wiped store", Spec: shortPeriods, MinSeconds: 90, StopsMembers: true, MaxSpares: 1,
+		WipedPod: "demo-store-1",
+		Begin:    func(r *Run) { r.World.WipeVolume(naming.Store, 1) },
 	}
 }
 
@@ -355,7 +364,10 @@ func returningNodes(name string, pds, one, other int32) *Workload {
 		Name: name, MinSeconds: 190, StopsMembers: true,
 		Spec: func(s *spec) { shortPeriods(s); s.PD.Replicas = pds },
 		Begin: func(r *Run) {
-			lost = []string{r.World.NodeOf(naming.Pod(sim.Cluster, naming.PD, one)), r.World.NodeOf(naming.Pod(sim.Cluster, naming.PD, other))}
+			lost = []string{
+				r.World.NodeOf(naming.Pod(sim.Cluster, naming.PD, one)),
+				r.World.NodeOf(naming.Pod(sim.Cluster, naming.PD, other)),
+			}
 			for _, n := range lost {
 				r.World.KillNode(n)
 			}
@@ -372,9 +384,10 @@ func returningNodes(name string, pds, one, other int32) *Workload {
 func delayedFailover() *Workload {
 	limit := func(n int32) func(*spec) { return func(s *spec) { s.Store.Failover.MaxFailoverCount = &n } }
 	return &Workload{
-		Name: "failover not allowed, then allowed", MinSeconds: 190, StopsMembers: true, MaxSpares: 1, WipedPod: "demo-store-1",
-		Spec:  func(s *spec) { shortPeriods(s); limit(0)(s) },
-		Begin: func(r *Run) { r.World.WipeVolume(naming.Store, 1) },
+		Name: "failover not allowed, then allowed", MinSeconds: 190, StopsMembers: true, MaxSpares: 1,
+		WipedPod: "demo-store-1",
+		Spec:     func(s *spec) { shortPeriods(s); limit(0)(s) },
+		Begin:    func(r *Run) { r.World.WipeVolume(naming.Store, 1) },
 		EachSecond: func(r *Run) {
 			atSecond(180, func(r *Run) { r.EditSpec(limit(1)) })(r)
 			if set := r.statefulSet(naming.Store); r.Seconds <= 180 && set != nil && *set.Spec.Replicas > 3 {
@@ -387,7 +400,8 @@ func delayedFailover() *Workload {
 // upgradeInFailover upgrades the stores while one of them is being replaced.
 func upgradeInFailover() *Workload {
 	return &Workload{
-		Name: "upgrade in a failover", Spec: shortPeriods, MinSeconds: 150, StopsMembers: true, MaxSpares: 1, WipedPod: "demo-store-1",
+		Name: "upgrade in a failover", Spec: shortPeriods, MinSeconds: 150, StopsMembers: true, MaxSpares: 1,
+		WipedPod:   "demo-store-1",
 		Begin:      func(r *Run) { r.World.WipeVolume(naming.Store, 1) },
 		EachSecond: atSecond(132, func(r *Run) { r.EditSpec(func(s *spec) { s.Store.Image = "store:2" }) }),
 	}

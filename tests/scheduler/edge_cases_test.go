@@ -45,7 +45,9 @@ func TestPodsScheduledTogether(t *testing.T) {
 // TestFullZone checks that pods wait while the third zone is full, and that an event explains why.
 func TestFullZone(t *testing.T) {
 	startScheduler(t, schedule.Options{})
-	labelPool(t, "full", map[string]map[string]any{"kwok-4": nil, "kwok-5": nil, "kwok-6": nil, "kwok-7": nil, "kwok-8": nil})
+	labelPool(t, "full", map[string]map[string]any{
+		"kwok-4": nil, "kwok-5": nil, "kwok-6": nil, "kwok-7": nil, "kwok-8": nil,
+	})
 	setCordoned(t, "kwok-6", true)
 	t.Cleanup(func() { setCordoned(t, "kwok-6", false) })
 	c := createCluster(t, newCluster(newNamespace(t), "full", 3, 3, inPool("full")))
@@ -64,7 +66,8 @@ func TestFullZone(t *testing.T) {
 			}
 			return nil
 		})
-		note := awaitEvent(t, c.Namespace, waiting[0], "zone=zone-1 already holds 1 of the 3", "make room on a node with topology.kubernetes.io/zone=zone-3")
+		note := awaitEvent(t, c.Namespace, waiting[0], "zone=zone-1 already holds 1 of the 3",
+			"make room on a node with topology.kubernetes.io/zone=zone-3")
 		assert.Less(t, len(note), 1024, "events are cut there")
 		t.Log(note)
 	}
@@ -76,14 +79,18 @@ func TestFullZone(t *testing.T) {
 func TestLittleToSpreadOver(t *testing.T) {
 	startScheduler(t, schedule.Options{})
 	labelPool(t, "one", map[string]map[string]any{"kwok-10": nil})
-	labelPool(t, "same", map[string]map[string]any{"kwok-11": {zone: "here"}, "kwok-12": {zone: "here"}, "kwok-13": {zone: "here"}})
+	labelPool(t, "same", map[string]map[string]any{
+		"kwok-11": {zone: "here"}, "kwok-12": {zone: "here"}, "kwok-13": {zone: "here"},
+	})
 	labelPool(t, "none", map[string]map[string]any{"kwok-14": noZone, "kwok-15": noZone})
 	ns := newNamespace(t)
 	one := createCluster(t, newCluster(ns, "one", 3, 3, inPool("one")))
 	same := createCluster(t, newCluster(ns, "same", 3, 3, inPool("same")))
 	none := createCluster(t, newCluster(ns, "none", 3, 3, inPool("none")))
 	key := createCluster(t, newCluster(ns, "key", 3, 3, func(s *v1alpha1.CellClusterSpec) {
-		s.PD.TopologyKeys, s.Store.TopologyKeys = []string{"example.com/no-such"}, []string{"example.com/no-such", hostname}
+		s.PD.TopologyKeys, s.Store.TopologyKeys = []string{"example.com/no-such"}, []string{
+			"example.com/no-such", hostname,
+		}
 	}))
 	assert.Len(t, countByName(awaitPlaced(t, one)[naming.Store]), 1)
 	for component, on := range awaitPlaced(t, same) {
@@ -156,7 +163,8 @@ func TestDeletedWhilePending(t *testing.T) {
 		}
 		return nil
 	})
-	require.NoError(t, env.cells.DeepfabricV1alpha1().CellClusters(ns).Delete(t.Context(), "gone", metav1.DeleteOptions{}))
+	require.NoError(t,
+		env.cells.DeepfabricV1alpha1().CellClusters(ns).Delete(t.Context(), "gone", metav1.DeleteOptions{}))
 	require.NoError(t, s.StartKubeScheduler(t.Context()))
 	awaitEvent(t, ns, "gone-store-0", "there is no CellCluster "+ns+"/gone")
 	checkStays(t, "its pods have no node", func() bool {
@@ -201,7 +209,8 @@ func createFiller(t *testing.T, ns, name, node, cpus, class string) {
 // TestPreemption checks that a store preempts pods only on nodes where the rules allow it.
 func TestPreemption(t *testing.T) {
 	startScheduler(t, schedule.Options{})
-	_, err := env.kube.SchedulingV1().PriorityClasses().Create(t.Context(), &schedulingv1.PriorityClass{ObjectMeta: metav1.ObjectMeta{Name: "stores"}, Value: 1000}, metav1.CreateOptions{})
+	_, err := env.kube.SchedulingV1().PriorityClasses().Create(t.Context(),
+		&schedulingv1.PriorityClass{ObjectMeta: metav1.ObjectMeta{Name: "stores"}, Value: 1000}, metav1.CreateOptions{})
 	require.NoError(t, err)
 	// kwok-22 and kwok-25 are in the same zone.
 	labelPool(t, "evict", map[string]map[string]any{"kwok-22": nil, "kwok-25": nil, "kwok-23": nil})

@@ -46,7 +46,8 @@ func startScheduler(t *testing.T, o schedule.Options) *schedule.Scheduler {
 // newNamespace creates a namespace that is deleted at the end of the test.
 func newNamespace(t *testing.T) string {
 	t.Helper()
-	ns, err := env.kube.CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "test-"}}, metav1.CreateOptions{})
+	ns, err := env.kube.CoreV1().Namespaces().Create(t.Context(),
+		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "test-"}}, metav1.CreateOptions{})
 	require.NoError(t, err)
 	t.Cleanup(func() {
 		require.NoError(t, env.kube.CoreV1().Namespaces().Delete(context.Background(), ns.Name, metav1.DeleteOptions{}))
@@ -59,8 +60,12 @@ func newCluster(ns, name string, pds, stores int32, change func(*v1alpha1.CellCl
 	class := schedule.StorageClass
 	c := &v1alpha1.CellCluster{ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: name}}
 	c.Spec.SchedulerName = schedule.Name
-	c.Spec.PD = v1alpha1.PDSpec{ComponentSpec: v1alpha1.ComponentSpec{Image: "pd"}, Replicas: pds, StorageClassName: &class}
-	c.Spec.Store = v1alpha1.StoreSpec{ComponentSpec: v1alpha1.ComponentSpec{Image: "store"}, Replicas: stores, StorageClassName: &class}
+	c.Spec.PD = v1alpha1.PDSpec{
+		ComponentSpec: v1alpha1.ComponentSpec{Image: "pd"}, Replicas: pds, StorageClassName: &class,
+	}
+	c.Spec.Store = v1alpha1.StoreSpec{
+		ComponentSpec: v1alpha1.ComponentSpec{Image: "store"}, Replicas: stores, StorageClassName: &class,
+	}
 	c.Spec.Proxy = v1alpha1.ProxySpec{ComponentSpec: v1alpha1.ComponentSpec{Image: "proxy"}}
 	if change != nil {
 		change(&c.Spec)
@@ -143,7 +148,8 @@ func setCordoned(t *testing.T, node string, cordoned bool) {
 
 func patchNode(t *testing.T, node, text string) {
 	t.Helper()
-	_, err := env.kube.CoreV1().Nodes().Patch(context.WithoutCancel(t.Context()), node, types.MergePatchType, []byte(text), metav1.PatchOptions{})
+	_, err := env.kube.CoreV1().Nodes().Patch(context.WithoutCancel(t.Context()), node,
+		types.MergePatchType, []byte(text), metav1.PatchOptions{})
 	require.NoError(t, err)
 }
 
@@ -173,7 +179,9 @@ func awaitPlaced(t *testing.T, c *v1alpha1.CellCluster) map[naming.Component][]s
 	var out map[naming.Component][]string
 	eventually(t, "all members of "+c.Name+" have a node", func() error {
 		out = map[naming.Component][]string{}
-		for component, want := range map[naming.Component]int32{naming.PD: c.Spec.PD.Replicas, naming.Store: c.Spec.Store.Replicas} {
+		for component, want := range map[naming.Component]int32{
+			naming.PD: c.Spec.PD.Replicas, naming.Store: c.Spec.Store.Replicas,
+		} {
 			for _, p := range podsOf(t, c, component) {
 				if p.Spec.NodeName != "" {
 					out[component] = append(out[component], p.Spec.NodeName)

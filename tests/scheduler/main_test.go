@@ -57,7 +57,9 @@ func setUp(run func() int) (code int, err error) {
 	if env.program, err = schedule.BuildExtender(ctx, dir); err != nil {
 		return 1, err
 	}
-	env.plane, err = kube.Up(ctx, kube.Options{Name: "test-scheduler", ControllerManager: true, Volumes: true, FakeNodes: nodeCount})
+	env.plane, err = kube.Up(ctx, kube.Options{
+		Name: "test-scheduler", ControllerManager: true, Volumes: true, FakeNodes: nodeCount,
+	})
 	if err != nil {
 		return 1, err
 	}

@@ -47,7 +47,8 @@ func TestFiftyAtOnce(t *testing.T) {
 		checkSpread(t, c, on, zones)
 		members += len(on[naming.PD]) + len(on[naming.Store])
 	}
-	t.Logf("%d clusters with %d members were placed in %v", len(clusters), members, time.Since(begin).Round(time.Millisecond))
+	t.Logf("%d clusters with %d members were placed in %v", len(clusters), members,
+		time.Since(begin).Round(time.Millisecond))
 }
 
 // TestRestartsInTheMiddle kills the extender and kube-scheduler repeatedly while they place clusters.
@@ -87,8 +88,10 @@ func checkSpread(t *testing.T, c *v1alpha1.CellCluster, on map[naming.Component]
 	}
 	pds := int(c.Spec.PD.Replicas)
 	bearable := max((pds-1)/2, (pds+2)/3) // three zones cannot spread four PDs better than two, one and one
-	assert.LessOrEqual(t, maxCount(inZones(on[naming.PD])), bearable, "%s: PDs in zones: %v", c.Name, inZones(on[naming.PD]))
-	assert.LessOrEqual(t, maxCount(countByName(on[naming.PD])), max((pds-1)/2, 1), "%s: PDs on nodes: %v", c.Name, on[naming.PD])
+	assert.LessOrEqual(t, maxCount(inZones(on[naming.PD])), bearable, "%s: PDs in zones: %v", c.Name,
+		inZones(on[naming.PD]))
+	assert.LessOrEqual(t, maxCount(countByName(on[naming.PD])), max((pds-1)/2, 1), "%s: PDs on nodes: %v",
+		c.Name, on[naming.PD])
 	stores := inZones(on[naming.Store])
 	assert.Len(t, stores, 3, "%s: three replicas, three zones: %v", c.Name, stores)
 	even := (int(c.Spec.Store.Replicas) + 2) / 3

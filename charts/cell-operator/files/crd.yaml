@@ -2676,7 +2676,7 @@ spec:
                         - message: extraArgs must not set where the gateway listens,
                             who may connect, or how it stops; leave those flags to
                             the operator, and use spec.proxy.tls and spec.proxy.auth
-                          rule: self.all(a, !a.matches('^--?(listen|upstream|upstream-is-redis|tls-[a-z-]+|users|probes|metrics|drain|drain-delay|version)(=.*)?$'))
+                          rule: self.all(a, !a.matches('^--?(listen|upstream|tls-[a-z-]+|users|probes|metrics|drain|drain-delay|version)(=.*)?$'))
                       limits:
                         description: |-
                           Limits are the resources that a gateway cannot exceed. Default: 512Mi memory. Half of the memory is for

@@ -13,8 +13,8 @@ import (
 	"k8s.io/klog/v2"
 )
 
-// Main runs a program until run returns. A signal to stop ends the context. If run fails, Main logs the error with a message
-// and exits with status 1.
+// Main runs a program until run returns. A signal to stop ends the context. If run fails, Main logs the error with a
+// message and exits with status 1.
 func Main(message string, run func(context.Context) error) {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()

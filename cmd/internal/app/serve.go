@@ -33,8 +33,8 @@ func HealthHandler(ready func() bool, metrics prometheus.Gatherer) http.Handler 
 	return mux
 }
 
-// ServeAll serves each handler on its address until ctx ends. If a server fails, ServeAll calls cancel, which must end ctx. The
-// caller waits for the servers with the returned group.
+// ServeAll serves each handler on its address until ctx ends. If a server fails, ServeAll calls cancel, which must end
+// ctx. The caller waits for the servers with the returned group.
 func ServeAll(ctx context.Context, cancel context.CancelCauseFunc, handlers map[string]http.Handler) *sync.WaitGroup {
 	running := new(sync.WaitGroup)
 	for addr, handler := range handlers {

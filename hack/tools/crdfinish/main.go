@@ -89,10 +89,12 @@ func finishCRD(in, out string) error {
 // which cannot be decoded. A single object with such a quantity would keep the operator from reading any
 // cluster. strictQuantityPattern allows only quantities that can be decoded.
 const (
-	looseQuantityPattern = `^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$`
-	maxQuantityLength    = 32
+	looseQuantityPattern = `^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|` +
+		`-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$`
+	maxQuantityLength = 32
 
-	strictQuantityPattern = `^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?[0-9]{1,2}))?$`
+	strictQuantityPattern = `^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|` +
+		`-)?[0-9]{1,2}))?$`
 )
 
 // Fields with a rule that parses a duration also get a pattern for durations, since controller-gen cannot add
@@ -114,7 +116,8 @@ func restrictValues(node any) {
 		// Kubernetes 1.34 ignores this format. One larger number would keep the operator from reading any cluster.
 		// Integers that may also be strings have 32 bits too, except for quantities.
 		if n["format"] == "int32" || n["x-kubernetes-int-or-string"] == true && n["pattern"] == nil {
-			n["minimum"], n["maximum"] = cmp.Or[any](n["minimum"], math.MinInt32), cmp.Or[any](n["maximum"], math.MaxInt32)
+			n["minimum"], n["maximum"] = cmp.Or[any](n["minimum"], math.MinInt32),
+				cmp.Or[any](n["maximum"], math.MaxInt32)
 		}
 		if hasDurationRule(n["x-kubernetes-validations"]) {
 			n["pattern"], n["maxLength"] = durationPattern, maxDurationLength

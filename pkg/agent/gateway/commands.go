@@ -53,7 +53,10 @@ func init() {
 		{name: "getset", arity: 3, access: writes, translate: requireNonEmpty(2)},
 		{name: "incr", arity: 2, access: writes},
 		{name: "incrby", arity: 3, access: writes},
-		{name: "mget", arity: -2, firstKey: 1, lastKey: -1, keyStep: 1, access: reads, shape: nullableArray, translate: translateMGet},
+		{
+			name: "mget", arity: -2, firstKey: 1, lastKey: -1, keyStep: 1, access: reads, shape: nullableArray,
+			translate: translateMGet,
+		},
 		{name: "mset", arity: -3, firstKey: 1, lastKey: -1, keyStep: 2, access: writes, translate: translateMSet},
 		{name: "set", arity: -3, access: writes, translate: translateSet},
 		{name: "setnx", arity: 3, access: writes, translate: requireNonEmpty(2)},

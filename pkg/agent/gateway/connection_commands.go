@@ -51,7 +51,8 @@ func answerSelect(_ *session, dst []byte, args [][]byte) []byte {
 
 const (
 	wrongPasswordError = "WRONGPASS invalid username-password pair or user is disabled."
-	noPasswordError    = "ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?"
+	noPasswordError    = "ERR AUTH <password> called without any password configured for the default user. " +
+		"Are you sure your configuration is correct?"
 )
 
 func answerAuth(s *session, dst []byte, args [][]byte) []byte {
@@ -79,7 +80,9 @@ func (s *session) login(name string, password []byte) bool {
 	return s.authenticate(name, password)
 }
 
-const unauthenticatedHelloError = "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time"
+const unauthenticatedHelloError = "NOAUTH HELLO must be called with the client already authenticated, " +
+	"otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the " +
+	"RESP protocol version at the same time"
 
 func answerHello(s *session, dst []byte, args [][]byte) []byte {
 	resp3, name, named := s.resp3, "", false
@@ -150,7 +153,8 @@ func (s *session) setName(name string) {
 func answerClient(s *session, dst []byte, args [][]byte) []byte {
 	word := strings.ToLower(string(args[1]))
 	arity, known := map[string]int{
-		"id": 2, "getname": 2, "info": 2, "setname": 3, "setinfo": 4, "no-evict": 3, "no-touch": 3, "list": -2, "tracking": -3,
+		"id": 2, "getname": 2, "info": 2, "setname": 3, "setinfo": 4, "no-evict": 3, "no-touch": 3, "list": -2,
+		"tracking": -3,
 	}[word]
 	if !known {
 		return appendError(dst, unknownSubcommandError(args))

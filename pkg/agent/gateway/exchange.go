@@ -89,7 +89,8 @@ func (s *session) handleFailure(p *part, err error) {
 	p.conn = nil
 	switch {
 	case errors.Is(err, errMemory) && p.access == writes:
-		p.reply = appendError(nil, "ERR the gateway is short of memory for the reply; the write may have been carried out")
+		p.reply = appendError(nil,
+			"ERR the gateway is short of memory for the reply; the write may have been carried out")
 	case errors.Is(err, errMemory):
 		p.reply = appendError(nil, "ERR "+err.Error())
 	case !isConnectionLost(err):
@@ -101,7 +102,8 @@ func (s *session) handleFailure(p *part, err error) {
 		p.reply = appendError(nil, text)
 	case received && p.access == writes:
 		s.g.metrics.unknownWrites.Inc()
-		p.reply = appendError(nil, "ERR the connection to Elasticell was lost before it answered; the write may have been carried out")
+		p.reply = appendError(nil,
+			"ERR the connection to Elasticell was lost before it answered; the write may have been carried out")
 	default:
 		s.g.metrics.repeatedRequests.Inc()
 	}
@@ -128,5 +130,6 @@ func (s *session) retryPart(p *part, deadline time.Time) {
 func (s *session) unreachedReply(err error) []byte {
 	s.isUnanswered = true
 	s.g.metrics.timeouts.Inc()
-	return appendError(nil, "ERR Elasticell was not reached within "+s.g.Timeout.String()+"; nothing was done: "+err.Error())
+	return appendError(nil,
+		"ERR Elasticell was not reached within "+s.g.Timeout.String()+"; nothing was done: "+err.Error())
 }

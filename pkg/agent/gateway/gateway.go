@@ -71,7 +71,10 @@ type Gateway struct {
 
 // New returns a gateway and registers its metrics.
 func New(c Config, registry prometheus.Registerer) *Gateway {
-	g := &Gateway{Config: c, started: time.Now(), pool: &pool{addr: c.Upstream, limit: c.MaxUpstreamConnections}, sessions: map[int64]*session{}}
+	g := &Gateway{
+		Config: c, started: time.Now(), pool: &pool{addr: c.Upstream, limit: c.MaxUpstreamConnections},
+		sessions: map[int64]*session{},
+	}
 	g.metrics = newMetrics(registry, g)
 	return g
 }
@@ -93,7 +96,8 @@ func (g *Gateway) serve(ctx context.Context, listener net.Listener, secure *tls.
 		g.stopping.Store(true)
 		// Clients that have already connected are still waiting to be accepted. Closing the listener now
 		// would cut them off.
-		if l, ok := listener.(interface{ SetDeadline(time.Time) error }); !ok || l.SetDeadline(time.Now().Add(acceptGrace)) != nil {
+		l, ok := listener.(interface{ SetDeadline(time.Time) error })
+		if !ok || l.SetDeadline(time.Now().Add(acceptGrace)) != nil {
 			_ = listener.Close()
 		}
 	})
@@ -155,7 +159,10 @@ func (g *Gateway) admitClient(conn net.Conn, isProbe bool) *session {
 	}
 	g.lastID++
 	now := time.Now()
-	s := &session{g: g, conn: conn, isProbe: isProbe, id: g.lastID, since: now, waitingSince: now, buffer: make([]byte, idleBufferSize), parser: parser{limit: int(g.MaxRequest)}}
+	s := &session{
+		g: g, conn: conn, isProbe: isProbe, id: g.lastID, since: now, waitingSince: now,
+		buffer: make([]byte, idleBufferSize), parser: parser{limit: int(g.MaxRequest)},
+	}
 	s.identity = g.initialIdentity()
 	g.sessions[s.id] = s
 	return s

@@ -58,7 +58,9 @@ func serveOn(t *testing.T, stop *func(), serve func(context.Context, net.Listene
 }
 
 // startUpstream passes each connection and its number to serve, until the test ends.
-func startUpstream(t *testing.T, addr string, serve func(n int, conn net.Conn, in *bufio.Reader)) (string, net.Listener) {
+func startUpstream(
+	t *testing.T, addr string, serve func(n int, conn net.Conn, in *bufio.Reader),
+) (string, net.Listener) {
 	t.Helper()
 	l, err := net.Listen("tcp", addr)
 	require.NoError(t, err)
@@ -175,7 +177,9 @@ func TestWriteWithUnknownOutcome(t *testing.T) {
 	g, front, _ := startGateway(t, addr, nil)
 	c := dialGateway(t, front)
 	c.send("*3", "$3", "set", "$1", "a", "$1", "1")
-	assert.Equal(t, "-ERR the connection to Elasticell was lost before it answered; the write may have been carried out", c.readLine())
+	assert.Equal(t,
+		"-ERR the connection to Elasticell was lost before it answered; the write may have been carried out",
+		c.readLine())
 	assert.EqualValues(t, 1, writes.Load(), "the write is not repeated")
 	c.send("get a")
 	assert.Equal(t, "$1", c.readLine())
@@ -367,5 +371,6 @@ func TestClientLimits(t *testing.T) {
 	assert.Empty(t, big.readLine(), "the request would take more memory than there is")
 	assert.Empty(t, slow.readLine(), "the client did not finish its request")
 	assert.Empty(t, idle.readLine())
-	require.Eventually(t, func() bool { return g.memory.Load() == 0 }, testTimeout, time.Millisecond, "all memory is given back")
+	require.Eventually(t, func() bool { return g.memory.Load() == 0 }, testTimeout, time.Millisecond,
+		"all memory is given back")
 }

@@ -17,7 +17,8 @@ import (
 
 // sendMany sends a command with many short arguments.
 func (c testClient) sendMany(command string, arguments int) {
-	c.send(fmt.Sprintf("*%d\r\n$%d\r\n%s", arguments+1, len(command), command) + strings.Repeat("\r\n$1\r\na", arguments))
+	c.send(fmt.Sprintf("*%d\r\n$%d\r\n%s", arguments+1, len(command), command) +
+		strings.Repeat("\r\n$1\r\na", arguments))
 }
 
 func TestManyArgumentsAreCopiedRarely(t *testing.T) {

@@ -7,7 +7,8 @@ import "errors"
 
 // Sizes in bytes.
 const (
-	// idleBufferSize is the size of the input buffer of a silent client, activeBufferSize the minimum for an active client.
+	// idleBufferSize is the size of the input buffer of a silent client, activeBufferSize the minimum for an active
+	// client.
 	idleBufferSize, activeBufferSize = 512, 16 << 10
 	// maxPipelineBufferSize is how far the input buffer grows to hold more requests of a pipeline. It leaves most of
 	// freeMemory for the replies.
@@ -16,8 +17,8 @@ const (
 	freeMemory = 80 << 10
 	// maxKeptMemory is the most that a client keeps between requests.
 	maxKeptMemory = 512 << 10
-	// parsedArgumentSize is what the parser needs for an argument. translatedArgumentSize is the most that a translation needs:
-	// EXISTS makes five calls for each key.
+	// parsedArgumentSize is what the parser needs for an argument. translatedArgumentSize is the most that a
+	// translation needs: EXISTS makes five calls for each key.
 	parsedArgumentSize, translatedArgumentSize = 40, 1 << 10
 )
 

@@ -11,7 +11,8 @@ import (
 
 // metrics show whether clients are affected by problems.
 type metrics struct {
-	commands                                                                    map[*command]*commandMetrics // the key nil stands for unknown commands
+	// The key nil stands for unknown commands.
+	commands                                                                    map[*command]*commandMetrics
 	refusedClients, failedHandshakes, repeatedRequests, unknownWrites, timeouts prometheus.Counter
 }
 
@@ -35,7 +36,8 @@ func newMetrics(registry prometheus.Registerer, g *Gateway) *metrics {
 		return c
 	}
 	gauge := func(name, help string, value func() float64) {
-		registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "cell_gateway_" + name, Help: help}, value))
+		registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "cell_gateway_" + name, Help: help},
+			value))
 	}
 	gauge("clients", "Connected clients.", func() float64 {
 		g.mu.Lock()
@@ -47,14 +49,18 @@ func newMetrics(registry prometheus.Registerer, g *Gateway) *metrics {
 		defer g.pool.mu.Unlock()
 		return float64(g.pool.open)
 	})
-	gauge("memory_bytes", "Memory of large requests and replies under way.", func() float64 { return float64(g.memory.Load()) })
+	gauge("memory_bytes", "Memory of large requests and replies under way.", func() float64 {
+		return float64(g.memory.Load())
+	})
 	m := &metrics{
 		commands:         map[*command]*commandMetrics{},
 		refusedClients:   counter("clients_refused_total", "Clients that were refused because there were too many."),
 		failedHandshakes: counter("tls_failures_total", "Clients that failed to begin TLS."),
-		repeatedRequests: counter("repeated_total", "Requests that were sent again after the upstream was lost, unnoticed by clients."),
-		unknownWrites:    counter("unknown_writes_total", "Writes whose outcome is unknown because the upstream was lost."),
-		timeouts:         counter("timeouts_total", "Requests that the upstream did not answer in time."),
+		repeatedRequests: counter("repeated_total",
+			"Requests that were sent again after the upstream was lost, unnoticed by clients."),
+		unknownWrites: counter("unknown_writes_total",
+			"Writes whose outcome is unknown because the upstream was lost."),
+		timeouts: counter("timeouts_total", "Requests that the upstream did not answer in time."),
 	}
 	add := func(c *command, name string) {
 		m.commands[c] = &commandMetrics{errors.WithLabelValues(name), durations.WithLabelValues(name)}

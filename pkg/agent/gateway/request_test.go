@@ -42,26 +42,35 @@ func TestParseRequests(t *testing.T) {
 		want       []string
 		err        string
 	}{
-		{"an array", "*2\r\n$3\r\nGET\r\n$1\r\na\r\n", []string{"GET|a"}, ""},
-		{"several", "*1\r\n$4\r\nPING\r\n*1\r\n$4\r\nQUIT\r\n", []string{"PING", "QUIT"}, ""},
-		{"an empty argument", "*2\r\n$4\r\nECHO\r\n$0\r\n\r\n", []string{"ECHO|"}, ""},
-		{"line ends in an argument", "*1\r\n$4\r\n\r\n\r\n\r\n", []string{"\r\n\r\n"}, ""},
-		{"nothing", "*0\r\n*-1\r\n\r\n\n  \r\nPING\r\n", []string{"PING"}, ""},
-		{"a line", "set a 'b c' \"d\\x41\\n\"\r\nget a\n", []string{"set|a|b c|dA\n", "get|a"}, ""},
-		{"quotes in quotes", `echo 'a\'b' "a\"b" a'b'` + "\n", []string{`echo|a'b|a"b|ab`}, ""},
-		{"half", "*2\r\n$3\r\nGET\r\n$1\r\na\r", nil, ""},
-		{"an open quote", "set a 'b\r\n", nil, "Protocol error: unbalanced quotes in request"},
-		{"more after a quote", "set a 'b'c\r\n", nil, "Protocol error: unbalanced quotes in request"},
-		{"no count", "*x\r\n", nil, "Protocol error: invalid multibulk length"},
-		{"a number that Redis does not take", "*01\r\n", nil, "Protocol error: invalid multibulk length"},
-		{"far too many", "*99999999\r\n", nil, "Protocol error: invalid multibulk length"},
-		{"no length", "*1\r\nPING\r\n", nil, "Protocol error: expected '$', got 'P'"},
-		{"a negative length", "*1\r\n$-1\r\n", nil, "Protocol error: invalid bulk length"},
-		{"too long", "*1\r\n$1048577\r\n", nil, "Protocol error: invalid bulk length"},
-		{"too long with the others", "*2\r\n$10\r\n0123456789\r\n$1048570\r\n", nil, "Protocol error: invalid bulk length"},
-		{"a wrong length", "*1\r\n$2\r\nPING\r\n", nil, "Protocol error: expected the end of an argument"},
-		{"an endless line", strings.Repeat("a", maxLineLength+1), nil, "Protocol error: too big inline request"},
-		{"one after a right one", "PING\r\n*x\r\n", []string{"PING"}, "Protocol error: invalid multibulk length"},
+		{name: "an array", text: "*2\r\n$3\r\nGET\r\n$1\r\na\r\n", want: []string{"GET|a"}},
+		{name: "several", text: "*1\r\n$4\r\nPING\r\n*1\r\n$4\r\nQUIT\r\n", want: []string{"PING", "QUIT"}},
+		{name: "an empty argument", text: "*2\r\n$4\r\nECHO\r\n$0\r\n\r\n", want: []string{"ECHO|"}},
+		{name: "line ends in an argument", text: "*1\r\n$4\r\n\r\n\r\n\r\n", want: []string{"\r\n\r\n"}},
+		{name: "nothing", text: "*0\r\n*-1\r\n\r\n\n  \r\nPING\r\n", want: []string{"PING"}},
+		{name: "a line", text: "set a 'b c' \"d\\x41\\n\"\r\nget a\n", want: []string{"set|a|b c|dA\n", "get|a"}},
+		{name: "quotes in quotes", text: `echo 'a\'b' "a\"b" a'b'` + "\n", want: []string{`echo|a'b|a"b|ab`}},
+		{name: "half", text: "*2\r\n$3\r\nGET\r\n$1\r\na\r"},
+		{name: "an open quote", text: "set a 'b\r\n", err: "Protocol error: unbalanced quotes in request"},
+		{name: "more after a quote", text: "set a 'b'c\r\n", err: "Protocol error: unbalanced quotes in request"},
+		{name: "no count", text: "*x\r\n", err: "Protocol error: invalid multibulk length"},
+		{name: "a number that Redis does not take", text: "*01\r\n", err: "Protocol error: invalid multibulk length"},
+		{name: "far too many", text: "*99999999\r\n", err: "Protocol error: invalid multibulk length"},
+		{name: "no length", text: "*1\r\nPING\r\n", err: "Protocol error: expected '$', got 'P'"},
+		{name: "a negative length", text: "*1\r\n$-1\r\n", err: "Protocol error: invalid bulk length"},
+		{name: "too long", text: "*1\r\n$1048577\r\n", err: "Protocol error: invalid bulk length"},
+		{
+			name: "too long with the others", text: "*2\r\n$10\r\n0123456789\r\n$1048570\r\n",
+			err: "Protocol error: invalid bulk length",
+		},
+		{name: "a wrong length", text: "*1\r\n$2\r\nPING\r\n", err: "Protocol error: expected the end of an argument"},
+		{
+			name: "an endless line", text: strings.Repeat("a", maxLineLength+1),
+			err: "Protocol error: too big inline request",
+		},
+		{
+			name: "one after a right one", text: "PING\r\n*x\r\n", want: []string{"PING"},
+			err: "Protocol error: invalid multibulk length",
+		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -88,7 +97,9 @@ func TestParseUnauthenticatedRequests(t *testing.T) {
 
 // The result must not depend on how the input is split into reads.
 func FuzzParseRequests(f *testing.F) {
-	for _, seed := range []string{"*2\r\n$3\r\nGET\r\n$1\r\na\r\n", "set a 'b c' \"\\x41\"\r\n", "*0\r\n*1\r\n$0\r\n\r\n", "*1\r\n$9"} {
+	for _, seed := range []string{
+		"*2\r\n$3\r\nGET\r\n$1\r\na\r\n", "set a 'b c' \"\\x41\"\r\n", "*0\r\n*1\r\n$0\r\n\r\n", "*1\r\n$9",
+	} {
 		f.Add([]byte(seed), 1)
 	}
 	f.Fuzz(func(t *testing.T, data []byte, piece int) {
@@ -102,7 +113,9 @@ func FuzzParseRequests(f *testing.F) {
 
 // Any reply that the scanner accepts can be translated, and the result is a complete reply again.
 func FuzzTranslateReply(f *testing.F) {
-	for _, seed := range []string{"+OK\r\n", "- bad\r\n", "$-1\r\n", "*2\r\n$1\r\na\r\n$-1\r\n", "*-1\r\n", "*1\r\n*1\r\n:1\r\n"} {
+	for _, seed := range []string{
+		"+OK\r\n", "- bad\r\n", "$-1\r\n", "*2\r\n$1\r\na\r\n$-1\r\n", "*-1\r\n", "*1\r\n*1\r\n:1\r\n",
+	} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {

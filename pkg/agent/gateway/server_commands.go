@@ -53,8 +53,12 @@ func answerInfo(s *session, dst []byte, args [][]byte) []byte {
 	g.mu.Unlock()
 	up := time.Since(g.started)
 	sections := []struct{ name, text string }{
-		{"Server", fmt.Sprintf("redis_version:%s\nredis_mode:standalone\nos:%s\narch_bits:%d\nprocess_id:%d\nuptime_in_seconds:%d\nuptime_in_days:%d\n",
-			redisVersion, runtime.GOOS, strconv.IntSize, os.Getpid(), int(up.Seconds()), int(up.Hours()/24))},
+		{
+			"Server",
+			fmt.Sprintf("redis_version:%s\nredis_mode:standalone\nos:%s\narch_bits:%d\nprocess_id:%d\n"+
+				"uptime_in_seconds:%d\nuptime_in_days:%d\n",
+				redisVersion, runtime.GOOS, strconv.IntSize, os.Getpid(), int(up.Seconds()), int(up.Hours()/24)),
+		},
 		{"Clients", fmt.Sprintf("connected_clients:%d\nmaxclients:%d\n", clients, g.MaxClients)},
 		{"Persistence", "loading:0\n"},
 		{"Stats", fmt.Sprintf("total_connections_received:%d\n", total)},
@@ -109,7 +113,9 @@ func answerCommand(s *session, dst []byte, args [][]byte) []byte {
 		}
 		return dst
 	case isWord(args[1], "docs"):
-		names := slices.DeleteFunc(requestedNames(args[2:]), func(name string) bool { return findCommand([]byte(name)) == nil })
+		names := slices.DeleteFunc(requestedNames(args[2:]), func(name string) bool {
+			return findCommand([]byte(name)) == nil
+		})
 		dst = appendMapHeader(dst, len(names), s.resp3)
 		for _, name := range names {
 			c := findCommand([]byte(name))

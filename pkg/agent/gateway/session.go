@@ -182,8 +182,8 @@ func (s *session) readMore() error {
 	}
 }
 
-// restartWait renews the client's time limit. The limit of an unauthenticated client is never renewed, or such clients could keep
-// all connections.
+// restartWait renews the client's time limit. The limit of an unauthenticated client is never renewed, or such clients
+// could keep all connections.
 func (s *session) restartWait() {
 	if s.isProbe || s.isAuthenticated() {
 		s.waitingSince = time.Now()

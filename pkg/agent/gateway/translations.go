@@ -16,9 +16,10 @@ type translator func(args [][]byte) (translation, string)
 
 // translation says what to ask Elasticell. The zero translation forwards the request unchanged.
 type translation struct {
-	calls  []call
-	finish func(ask asker, args [][]byte, replies [][]byte) []byte // combines the replies into one, in RESP2; nil uses the first reply
-	shape  shape                                                   // if it differs from the command's
+	calls []call
+	// Combines the replies into one, in RESP2; nil uses the first reply.
+	finish func(ask asker, args [][]byte, replies [][]byte) []byte
+	shape  shape // if it differs from the command's
 }
 
 // sizeOfCalls returns the bytes of all arguments.
@@ -71,7 +72,8 @@ func firstError(replies [][]byte) []byte {
 
 // partialError returns the error of a write whose other steps may have succeeded.
 func partialError(step []byte) []byte {
-	return appendError(nil, "ERR the command may have been carried out in part; a step failed with: "+strings.TrimSpace(string(step[1:])))
+	return appendError(nil,
+		"ERR the command may have been carried out in part; a step failed with: "+strings.TrimSpace(string(step[1:])))
 }
 
 // joinReplies combines the replies into one array.
@@ -168,15 +170,18 @@ func translateSet(args [][]byte) (translation, string) {
 	}
 	switch word {
 	case "NX":
-		return translation{calls: []call{newCall("setnx", args[1], args[2])}, finish: func(_ asker, _ [][]byte, replies [][]byte) []byte {
-			switch {
-			case isError(replies[0]):
-				return replies[0]
-			case integerValue(replies[0]) == 0:
-				return appendNull(nil, false)
-			}
-			return okReply
-		}}, ""
+		return translation{
+			calls: []call{newCall("setnx", args[1], args[2])},
+			finish: func(_ asker, _ [][]byte, replies [][]byte) []byte {
+				switch {
+				case isError(replies[0]):
+					return replies[0]
+				case integerValue(replies[0]) == 0:
+					return appendNull(nil, false)
+				}
+				return okReply
+			},
+		}, ""
 	case "GET":
 		return translation{calls: []call{newCall("getset", args[1], args[2])}}, ""
 	}

@@ -24,9 +24,9 @@ func translateHMGet([][]byte) (translation, string) {
 	}}, ""
 }
 
-// restoreEmptyFields corrects the values of some fields of a hash, or returns a single error. Elasticell returns an empty
-// field as missing. A field that is missing and then exists may also have been set in between. Only HGETALL shows the
-// existence and the value of a field at the same moment.
+// restoreEmptyFields corrects the values of some fields of a hash, or returns a single error. Elasticell returns an
+// empty field as missing. A field that is missing and then exists may also have been set in between. Only HGETALL shows
+// the existence and the value of a field at the same moment.
 func restoreEmptyFields(ask asker, key []byte, fields, values [][]byte) [][]byte {
 	var calls []call
 	for i, value := range values {
@@ -134,26 +134,29 @@ func translatePop(args [][]byte) (translation, string) {
 	if err != nil || n < 0 {
 		return translation{}, "ERR value is out of range, must be positive"
 	}
-	return translation{calls: []call{newCall("llen", args[1])}, shape: array, finish: func(ask asker, args [][]byte, replies [][]byte) []byte {
-		if isError(replies[0]) {
-			return replies[0]
-		}
-		if integerValue(replies[0]) == 0 {
-			return appendNullArray(nil, false)
-		}
-		var taken [][]byte
-		for range min(n, integerValue(replies[0])) {
-			element := ask(call{args[0], args[1]})[0]
-			if isError(element) {
-				return partialError(element)
+	return translation{
+		calls: []call{newCall("llen", args[1])}, shape: array,
+		finish: func(ask asker, args [][]byte, replies [][]byte) []byte {
+			if isError(replies[0]) {
+				return replies[0]
 			}
-			if isNull(element) {
-				break
+			if integerValue(replies[0]) == 0 {
+				return appendNullArray(nil, false)
 			}
-			taken = append(taken, element)
-		}
-		return joinReplies(nil, nil, taken)
-	}}, ""
+			var taken [][]byte
+			for range min(n, integerValue(replies[0])) {
+				element := ask(call{args[0], args[1]})[0]
+				if isError(element) {
+					return partialError(element)
+				}
+				if isNull(element) {
+					break
+				}
+				taken = append(taken, element)
+			}
+			return joinReplies(nil, nil, taken)
+		},
+	}, ""
 }
 
 func translateLInsert(args [][]byte) (translation, string) {
@@ -210,20 +213,23 @@ options:
 	if len(args) == 4 {
 		return translation{}, ""
 	}
-	return translation{calls: []call{newCall("zadd", args[1], pairs[0], pairs[1])}, finish: func(ask asker, args [][]byte, replies [][]byte) []byte {
-		if isError(replies[0]) {
-			return replies[0]
-		}
-		added := integerValue(replies[0])
-		for pair := range slices.Chunk(pairs[2:], 2) {
-			reply := ask(newCall("zadd", args[1], pair[0], pair[1]))[0]
-			if isError(reply) {
-				return partialError(reply)
+	return translation{
+		calls: []call{newCall("zadd", args[1], pairs[0], pairs[1])},
+		finish: func(ask asker, args [][]byte, replies [][]byte) []byte {
+			if isError(replies[0]) {
+				return replies[0]
 			}
-			added += integerValue(reply)
-		}
-		return appendInteger(nil, added)
-	}}, ""
+			added := integerValue(replies[0])
+			for pair := range slices.Chunk(pairs[2:], 2) {
+				reply := ask(newCall("zadd", args[1], pair[0], pair[1]))[0]
+				if isError(reply) {
+					return partialError(reply)
+				}
+				added += integerValue(reply)
+			}
+			return appendInteger(nil, added)
+		},
+	}, ""
 }
 
 // translateZIncrBy swaps the arguments, since Elasticell expects the member before the increment.

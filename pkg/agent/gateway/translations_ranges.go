@@ -127,7 +127,8 @@ func translateZRange(args [][]byte) (translation, string) {
 	for _, word := range args[4:] {
 		switch o := strings.ToUpper(string(word)); o {
 		case "BYSCORE", "BYLEX", "REV", "LIMIT":
-			return translation{}, "ERR ZRANGE with " + o + " is not possible with Elasticell; use ZRANGEBYSCORE, ZRANGEBYLEX or ZREVRANGE"
+			return translation{},
+				"ERR ZRANGE with " + o + " is not possible with Elasticell; use ZRANGEBYSCORE, ZRANGEBYLEX or ZREVRANGE"
 		}
 	}
 	var r sortedSetRange
@@ -168,8 +169,10 @@ func translateZRevRangeByLex(args [][]byte) (translation, string) {
 	return translateRangeBetween("zrangebylex", args, sortedSetRange{reverse: true}, lexBound, lexBoundError)
 }
 
-// translateRangeBetween translations a range between two bounds. In reverse order, the greater bound comes first.
-func translateRangeBetween(name string, args [][]byte, r sortedSetRange, translate func([]byte) ([]byte, bool), wrong string) (translation, string) {
+// translateRangeBetween translates a range between two bounds. In reverse order, the greater bound comes first.
+func translateRangeBetween(
+	name string, args [][]byte, r sortedSetRange, translate func([]byte) ([]byte, bool), wrong string,
+) (translation, string) {
 	from, ok1 := translate(args[2])
 	to, ok2 := translate(args[3])
 	if !ok1 || !ok2 {

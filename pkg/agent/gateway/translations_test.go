@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// The steps of a translation may fail, and other clients may write between them. Each case lists all requests that may reach the
-// upstream, and the beginnings of the lines of the reply.
+// The steps of a translation may fail, and other clients may write between them. Each case lists all requests that may
+// reach the upstream, and the beginnings of the lines of the reply.
 func TestDisturbedTranslations(t *testing.T) {
 	const partly = "-ERR the command may have been carried out in part"
 	type answers = map[string]string
@@ -24,24 +24,37 @@ func TestDisturbedTranslations(t *testing.T) {
 		want     string
 	}{
 		"a field is set meanwhile": {
-			"hget h f", answers{"hget h f": "$-1", "hexists h f": ":1", "hgetall h": "*2|$1|f|$1|v"}, "$1|v",
+			requests: "hget h f",
+			upstream: answers{"hget h f": "$-1", "hexists h f": ":1", "hgetall h": "*2|$1|f|$1|v"}, want: "$1|v",
 		},
 		"a field is set and deleted meanwhile": {
-			"hmget h f", answers{"hmget h f": "*1|$-1", "hexists h f": ":1", "hgetall h": "*0"}, "*1|$-1",
+			requests: "hmget h f", upstream: answers{"hmget h f": "*1|$-1", "hexists h f": ":1", "hgetall h": "*0"},
+			want: "*1|$-1",
 		},
-		"a field is unknown": {"hget h f", answers{"hget h f": "$-1", "hexists h f": "-ERR lost"}, "-ERR lost"},
-		"mset fails":         {"mset a 1 b 2", answers{"set a 1": "+OK", "set b 2": "-ERR lost"}, partly},
-		"a push fails":       {"rpush l a b c", answers{"rpush l a": ":1", "rpush l b": "-ERR lost"}, partly},
-		"zadd fails":         {"zadd z 1 a 2 b", answers{"zadd z 1 a": ":1", "zadd z 2 b": "-ERR lost"}, partly},
-		"an empty element":   {`linsert l after a ""`, nil, "-" + emptyValueError},
+		"a field is unknown": {
+			requests: "hget h f", upstream: answers{"hget h f": "$-1", "hexists h f": "-ERR lost"}, want: "-ERR lost",
+		},
+		"mset fails": {
+			requests: "mset a 1 b 2", upstream: answers{"set a 1": "+OK", "set b 2": "-ERR lost"}, want: partly,
+		},
+		"a push fails": {
+			requests: "rpush l a b c", upstream: answers{"rpush l a": ":1", "rpush l b": "-ERR lost"}, want: partly,
+		},
+		"zadd fails": {
+			requests: "zadd z 1 a 2 b", upstream: answers{"zadd z 1 a": ":1", "zadd z 2 b": "-ERR lost"}, want: partly,
+		},
+		"an empty element": {requests: `linsert l after a ""`, want: "-" + emptyValueError},
 		"a transaction": {
-			"multi|incr a|exec|incr b", answers{"incr b": ":1"}, "-ERR unknown command|-" + transactionError + "|-ERR unknown command|:1",
+			requests: "multi|incr a|exec|incr b", upstream: answers{"incr b": ":1"},
+			want: "-ERR unknown command|-" + transactionError + "|-ERR unknown command|:1",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			addr, _ := startUpstream(t, "127.0.0.1:0", func(_ int, conn net.Conn, in *bufio.Reader) {
-				for args := readRequest(in); args != nil && assert.Contains(t, c.upstream, strings.Join(args, " ")); args = readRequest(in) {
-					_, _ = io.WriteString(conn, strings.ReplaceAll(c.upstream[strings.Join(args, " ")]+"|", "|", "\r\n"))
+				for args := readRequest(in); args != nil &&
+					assert.Contains(t, c.upstream, strings.Join(args, " ")); args = readRequest(in) {
+					_, _ = io.WriteString(conn,
+						strings.ReplaceAll(c.upstream[strings.Join(args, " ")]+"|", "|", "\r\n"))
 				}
 			})
 			_, front, _ := startGateway(t, addr, nil)

@@ -79,12 +79,14 @@ func parseUser(rules []string) (*user, error) {
 			u.passwords = append(u.passwords, sha256.Sum256([]byte(rule[1:])))
 		case rule[0] == '#':
 			var hash [sha256.Size]byte
-			if n, err := hex.Decode(hash[:], bytes.ToLower([]byte(rule[1:min(len(rule), 65)]))); err != nil || n != len(hash) || len(rule) != 65 {
+			if n, err := hex.Decode(hash[:],
+				bytes.ToLower([]byte(rule[1:min(len(rule), 65)]))); err != nil || n != len(hash) || len(rule) != 65 {
 				return nil, fmt.Errorf("word %d is not a SHA-256 hash in hexadecimal digits", i+3)
 			}
 			u.passwords = append(u.passwords, hash)
 		default:
-			return nil, fmt.Errorf("word %d is none of on, off, nopass, >PASSWORD, #SHA256, +@all, +@read, ~* and &*", i+3)
+			return nil,
+				fmt.Errorf("word %d is none of on, off, nopass, >PASSWORD, #SHA256, +@all, +@read, ~* and &*", i+3)
 		}
 	}
 	u.noPassword = u.noPassword && len(u.passwords) == 0 // as in Redis, the later rule counts

@@ -39,7 +39,8 @@ func TestUsersAuthenticate(t *testing.T) {
 	users, err := NewUsers([]byte(someUsers))
 	require.NoError(t, err)
 	_, front, _ := startGateway(t, addr, func(c *Config) { c.Users, c.SlowTimeout = users, 1500*time.Millisecond })
-	assert.Empty(t, dialGateway(t, front).readLine(), "an unauthenticated client that says nothing is not kept for long")
+	assert.Empty(t, dialGateway(t, front).readLine(),
+		"an unauthenticated client that says nothing is not kept for long")
 
 	c := dialGateway(t, front)
 	for _, step := range []struct{ say, want string }{
@@ -98,7 +99,9 @@ func TestProbesLearnNoValues(t *testing.T) {
 		assert.Equal(t, step.want, c.readLine(), step.say)
 	}
 
-	silent, _ := startUpstream(t, "127.0.0.1:0", func(_ int, _ net.Conn, in *bufio.Reader) { _, _ = io.Copy(io.Discard, in) })
+	silent, _ := startUpstream(t, "127.0.0.1:0", func(_ int, _ net.Conn, in *bufio.Reader) {
+		_, _ = io.Copy(io.Discard, in)
+	})
 	g, _, _ = startGateway(t, silent, func(c *Config) { c.Timeout = 50 * time.Millisecond })
 	c = dialGateway(t, serveOn(t, &stop, g.ServeProbes))
 	c.send("get a")
@@ -167,7 +170,10 @@ func TestCertificatesAreReplaced(t *testing.T) {
 	}
 	mount("1", "one")
 	var certificates Certificates
-	files := []string{filepath.Join(dir, "data", "tls.crt"), filepath.Join(dir, "data", "tls.key"), filepath.Join(dir, "data", "ca.crt")}
+	files := []string{
+		filepath.Join(dir, "data", "tls.crt"), filepath.Join(dir, "data", "tls.key"),
+		filepath.Join(dir, "data", "ca.crt"),
+	}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	require.NoError(t, watchFiles(ctx, slog.New(slog.DiscardHandler), time.Millisecond, certificates.Replace, files))

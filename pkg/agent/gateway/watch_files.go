@@ -27,7 +27,9 @@ func WatchFiles(ctx context.Context, log *slog.Logger, use func(contents [][]byt
 	return watchFiles(ctx, log, watchInterval, use, files)
 }
 
-func watchFiles(ctx context.Context, log *slog.Logger, every time.Duration, use func([][]byte) error, files []string) error {
+func watchFiles(
+	ctx context.Context, log *slog.Logger, every time.Duration, use func([][]byte) error, files []string,
+) error {
 	last, err := readFiles(files)
 	if err != nil {
 		return err

@@ -120,12 +120,14 @@ func newFixture(t *testing.T, podName string) *fixture {
 			f.argv, f.startedAfter = argv, time.Since(f.began)
 			return f.startErr
 		},
-		Log: slog.New(slog.NewTextHandler(f.log, &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
-			if a.Key == slog.TimeKey {
-				return slog.Attr{}
-			}
-			return a
-		}})),
+		Log: slog.New(slog.NewTextHandler(f.log, &slog.HandlerOptions{
+			ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
+				if a.Key == slog.TimeKey {
+					return slog.Attr{}
+				}
+				return a
+			},
+		})),
 	}
 	return f
 }
@@ -140,7 +142,9 @@ func (f *fixture) writeFile(name, content string) {
 
 func (f *fixture) setPlan(plan startplan.Plan) {
 	f.Helper()
-	plan.Version, plan.Cluster, plan.Pods = startplan.PlanVersion, "cell/demo", []string{naming.PeerHost("cell", "demo", naming.PD)}
+	plan.Version, plan.Cluster, plan.Pods = startplan.PlanVersion, "cell/demo", []string{
+		naming.PeerHost("cell", "demo", naming.PD),
+	}
 	require.NoError(f, plan.Validate())
 	f.launcher.Plan = plan
 }

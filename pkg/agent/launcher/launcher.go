@@ -108,7 +108,8 @@ func (l *Launcher) waitAndRun(ctx context.Context) error {
 			return err
 		case wait == nil:
 			l.WaitStatus.set(nil)
-			l.Log.Info("starting", "program", plan.Program, "args", plan.Args, "waited", time.Since(began).Round(time.Millisecond))
+			l.Log.Info("starting", "program", plan.Program, "args", plan.Args, "waited",
+				time.Since(began).Round(time.Millisecond))
 			return l.executePlan(ctx, plan)
 		}
 		waits.log(*wait, time.Now())
@@ -159,7 +160,8 @@ func ReadPlan(component naming.Component, text string) (startplan.Plan, error) {
 		return startplan.Plan{}, fmt.Errorf("the environment's %s: %w", startplan.PlanVariable, err)
 	}
 	if plan.Component != component {
-		return startplan.Plan{}, fmt.Errorf("the environment's %s starts a %s, but this pod is a %s of cluster %s: check the container's command",
+		return startplan.Plan{}, fmt.Errorf("the environment's %s starts a %s, but this pod is a %s of cluster %s: "+
+			"check the container's command",
 			startplan.PlanVariable, plan.Component, component, plan.Cluster)
 	}
 	return plan, nil

@@ -56,14 +56,19 @@ func TestBracketsIPv6Address(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t, "demo-proxy-x")
 		f.launcher.Pod.IP = "fd00::1"
-		f.setPlan(startplan.Plan{Component: naming.Proxy, Program: "/usr/local/bin/proxy", Args: []string{"${POD_IP}:1", "${MEMBER_IP}:1"}})
+		f.setPlan(startplan.Plan{
+			Component: naming.Proxy, Program: "/usr/local/bin/proxy", Args: []string{"${POD_IP}:1", "${MEMBER_IP}:1"},
+		})
 		f.startLauncher()
 		f.requireStarted("[fd00::1]:1", "127.0.0.1:1")
 	})
 }
 
 func TestReadPlan(t *testing.T) {
-	plan := startplan.Plan{Version: startplan.PlanVersion, Component: naming.Proxy, Cluster: "cell/demo", Pods: []string{"peer"}, Program: "/usr/local/bin/proxy"}
+	plan := startplan.Plan{
+		Version: startplan.PlanVersion, Component: naming.Proxy, Cluster: "cell/demo", Pods: []string{"peer"},
+		Program: "/usr/local/bin/proxy",
+	}
 	text, err := startplan.Encode(plan)
 	require.NoError(t, err)
 	got, err := ReadPlan(naming.Proxy, text)
@@ -76,10 +81,16 @@ func TestReadPlan(t *testing.T) {
 		text      string
 		want      string
 	}{
-		{"none", naming.Proxy, "", "the environment's CELL_PLAN: decode start plan"},
-		{"one that is none", naming.Proxy, "{", "the environment's CELL_PLAN: decode start plan"},
-		{"one of a later release", naming.Proxy, `{"version":2}`, "delete the pod"},
-		{"another component's", naming.Store, text, "CELL_PLAN starts a proxy, but this pod is a store of cluster cell/demo"},
+		{name: "none", component: naming.Proxy, want: "the environment's CELL_PLAN: decode start plan"},
+		{
+			name: "one that is none", component: naming.Proxy, text: "{",
+			want: "the environment's CELL_PLAN: decode start plan",
+		},
+		{name: "one of a later release", component: naming.Proxy, text: `{"version":2}`, want: "delete the pod"},
+		{
+			name: "another component's", component: naming.Store, text: text,
+			want: "CELL_PLAN starts a proxy, but this pod is a store of cluster cell/demo",
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -154,16 +165,32 @@ func TestRunFails(t *testing.T) {
 		prepare func(*fixture)
 		want    string
 	}{
-		{"a program that fails", func(f *fixture) { f.startErr = errors.New("exit code 3") }, "exit code 3"},
-		{"a file that cannot be written", func(f *fixture) { f.writeFile("proxy", "not a directory") }, "start plan: mkdir"},
-		{"a value that the pod does not give", func(f *fixture) {
-			f.launcher.Pod.Namespace = ""
-			plan := proxyPlan(f)
-			plan.Args = []string{"${POD_NAMESPACE}"}
-			f.setPlan(plan)
-		}, "metadata.namespace"},
-		{"a pod without an IP", func(f *fixture) { f.launcher.Pod.IP = "" }, `POD_IP "" is not an IP address`},
-		{"a store without an ordinal", func(f *fixture) { f.launcher.Plan.Component = naming.Store }, `POD_NAME "demo-proxy-x" does not end in an ordinal`},
+		{
+			name: "a program that fails", prepare: func(f *fixture) { f.startErr = errors.New("exit code 3") },
+			want: "exit code 3",
+		},
+		{
+			name:    "a file that cannot be written",
+			prepare: func(f *fixture) { f.writeFile("proxy", "not a directory") }, want: "start plan: mkdir",
+		},
+		{
+			name: "a value that the pod does not give",
+			prepare: func(f *fixture) {
+				f.launcher.Pod.Namespace = ""
+				plan := proxyPlan(f)
+				plan.Args = []string{"${POD_NAMESPACE}"}
+				f.setPlan(plan)
+			},
+			want: "metadata.namespace",
+		},
+		{
+			name: "a pod without an IP", prepare: func(f *fixture) { f.launcher.Pod.IP = "" },
+			want: `POD_IP "" is not an IP address`,
+		},
+		{
+			name: "a store without an ordinal", prepare: func(f *fixture) { f.launcher.Plan.Component = naming.Store },
+			want: `POD_NAME "demo-proxy-x" does not end in an ordinal`,
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -178,7 +205,9 @@ func TestRunFails(t *testing.T) {
 }
 
 func TestPodFromEnv(t *testing.T) {
-	env := map[string]string{"POD_NAME": "demo-pd-0", "POD_NAMESPACE": "cell", "POD_IP": "10.0.0.1", "NODE_NAME": "node-1"}
+	env := map[string]string{
+		"POD_NAME": "demo-pd-0", "POD_NAMESPACE": "cell", "POD_IP": "10.0.0.1", "NODE_NAME": "node-1",
+	}
 	getenv := func(name string) string { return env[name] }
 	pod, err := PodFromEnv(getenv)
 	require.NoError(t, err)

@@ -40,8 +40,10 @@ func NewLink(pod Pod, plan startplan.Plan, status *WaitStatus, log *slog.Logger)
 	pods := podResolver{names: plan.Pods}
 	config := link.Config{
 		Cluster: plan.Cluster, Pod: pod.Name, IP: pod.IP, Port: naming.LinkPort,
-		Serves:    func() map[string]string { return listeningAddresses(member, memberPorts[plan.Component].serves) },
-		Uses:      func(address string) bool { return slices.Contains(memberPorts[plan.Component].uses, portOf(address)) },
+		Serves: func() map[string]string { return listeningAddresses(member, memberPorts[plan.Component].serves) },
+		Uses: func(address string) bool {
+			return slices.Contains(memberPorts[plan.Component].uses, portOf(address))
+		},
 		LeadingPD: naming.PDLeaderAddress,
 		FindPods:  pods.resolve,
 		Log:       log,
@@ -58,7 +60,9 @@ func NewLink(pod Pod, plan startplan.Plan, status *WaitStatus, log *slog.Logger)
 		config.Serves = newPDWatcher(member).servedAddresses
 		// People, probes and the operator use PD's API as well.
 		port, own := strconv.Itoa(naming.PDClientPort), hostPort(member, naming.PDClientPort)
-		config.OutsideAddresses = map[string]string{net.JoinHostPort(pod.IP, port): own, net.JoinHostPort("127.0.0.1", port): own}
+		config.OutsideAddresses = map[string]string{
+			net.JoinHostPort(pod.IP, port): own, net.JoinHostPort("127.0.0.1", port): own,
+		}
 		config.Fallback = status.ServeHealth
 	}
 	return link.New(config), nil
@@ -112,7 +116,8 @@ func (p *pdWatcher) servedAddresses() map[string]string {
 // isLeading reports whether this PD leads. Only the leader accepts a request that claims to be forwarded by
 // another PD. If PD does not answer, the previous result stands.
 func (p *pdWatcher) isLeading() bool {
-	request, err := http.NewRequest(http.MethodGet, "http://"+hostPort(p.member, naming.PDClientPort)+"/pd/api/v1/leading", nil)
+	request, err := http.NewRequest(http.MethodGet,
+		"http://"+hostPort(p.member, naming.PDClientPort)+"/pd/api/v1/leading", nil)
 	if err != nil {
 		return false
 	}

@@ -48,11 +48,14 @@ func TestPDServedAddresses(t *testing.T) {
 	})}
 	go func() { _ = api.Serve(listen(t, client)) }()
 	t.Cleanup(func() { _ = api.Close() })
-	require.Eventually(t, func() bool { return link.IsListening(client) }, 10*time.Second, time.Millisecond, "the API listens")
+	require.Eventually(t, func() bool { return link.IsListening(client) }, 10*time.Second,
+		time.Millisecond, "the API listens")
 	assert.Equal(t, map[string]string{client: client}, p.servedAddresses(), "a PD that starts")
 
 	listener := listen(t, rpc)
-	leader := map[string]string{client: client, rpc: rpc, naming.PDLeaderAddress: rpc, naming.PDLeaderAPIAddress: client}
+	leader := map[string]string{
+		client: client, rpc: rpc, naming.PDLeaderAddress: rpc, naming.PDLeaderAPIAddress: client,
+	}
 	assert.Equal(t, leader, p.servedAddresses(), "a PD leader")
 	status = http.StatusInternalServerError
 	assert.Equal(t, map[string]string{client: client, rpc: rpc}, p.servedAddresses(), "a PD that follows")
@@ -79,7 +82,8 @@ func TestPodResolver(t *testing.T) {
 func TestHasPDLeader(t *testing.T) {
 	pod := Pod{Name: "demo-store-0", IP: storeIP}
 	log := slog.New(slog.DiscardHandler)
-	store, err := NewLink(pod, startplan.Plan{Component: naming.Store, Cluster: "cell/demo", Pods: []string{pdIP}}, nil, log)
+	store, err := NewLink(pod, startplan.Plan{Component: naming.Store, Cluster: "cell/demo", Pods: []string{pdIP}},
+		nil, log)
 	require.NoError(t, err)
 	store.LeadingPD = "" // another test may have opened the address
 	network := NewLinkNetwork(store)
@@ -124,12 +128,14 @@ func TestHasPDLeader(t *testing.T) {
 }
 
 func TestNewLinkNeedsOrdinal(t *testing.T) {
-	_, err := NewLink(Pod{Name: "demo-store-x", IP: storeIP}, startplan.Plan{Component: naming.Store}, nil, slog.New(slog.DiscardHandler))
+	_, err := NewLink(Pod{Name: "demo-store-x", IP: storeIP}, startplan.Plan{Component: naming.Store}, nil,
+		slog.New(slog.DiscardHandler))
 	assert.ErrorContains(t, err, `POD_NAME "demo-store-x" does not end in an ordinal`)
 }
 
 func TestProxyServesBeforeProgramRuns(t *testing.T) {
-	proxy, err := NewLink(Pod{Name: "demo-proxy-x", IP: "10.1.2.3"}, startplan.Plan{Component: naming.Proxy, Cluster: "cell/demo"}, nil, slog.New(slog.DiscardHandler))
+	proxy, err := NewLink(Pod{Name: "demo-proxy-x", IP: "10.1.2.3"},
+		startplan.Plan{Component: naming.Proxy, Cluster: "cell/demo"}, nil, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	assert.Equal(t, map[string]string{"127.1.2.3:9998": "127.1.2.3:9998"}, proxy.Serves())
 }

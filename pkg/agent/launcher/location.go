@@ -27,7 +27,8 @@ func (l *Launcher) resolveLocation(values startplan.Values, waited time.Duration
 		return nil, nil
 	}
 	if l.Pod.Node == "" {
-		return nil, errors.New("NODE_NAME is empty, but the plan asks for the location: the container's environment must set it from spec.nodeName")
+		return nil, errors.New("NODE_NAME is empty, but the plan asks for the location: " +
+			"the container's environment must set it from spec.nodeName")
 	}
 	annotations, err := readAnnotations(l.AnnotationsPath)
 	if err != nil {
@@ -38,7 +39,8 @@ func (l *Launcher) resolveLocation(values startplan.Values, waited time.Duration
 	chosen, ok := startplan.ChooseLocation(annotations, l.Pod.Node, remembered, waited >= l.LocationWait)
 	if !ok {
 		return &Wait{
-			For:    fmt.Sprintf("the operator to annotate this pod with %s and %s", naming.AnnotationZone, naming.AnnotationRack),
+			For: fmt.Sprintf("the operator to annotate this pod with %s and %s", naming.AnnotationZone,
+				naming.AnnotationRack),
 			Detail: describeRemembered(remembered, unreadable, l.Pod.Node),
 		}, nil
 	}
@@ -98,6 +100,7 @@ func describeRemembered(remembered startplan.Location, unreadable error, node st
 	case remembered.Node != node:
 		return fmt.Sprintf("the remembered location belongs to node %s, but this is node %s", remembered.Node, node)
 	default:
-		return fmt.Sprintf("without annotations, the remembered zone %s and rack %s will be used", remembered.Zone, remembered.Rack)
+		return fmt.Sprintf("without annotations, the remembered zone %s and rack %s will be used",
+			remembered.Zone, remembered.Rack)
 	}
 }

@@ -115,9 +115,15 @@ func TestLocationFails(t *testing.T) {
 		prepare func(*fixture)
 		want    string
 	}{
-		{"no volume", func(f *fixture) { require.NoError(f, os.RemoveAll(f.path("volume"))) }, "stateDir must be on the pod's volume"},
-		{"no node name", func(f *fixture) { f.launcher.Pod.Node = "" }, "spec.nodeName"},
-		{"annotations that are none", func(f *fixture) { f.writeFile("annotations", "zone: z") }, "read annotations: line"},
+		{
+			name: "no volume", prepare: func(f *fixture) { require.NoError(f, os.RemoveAll(f.path("volume"))) },
+			want: "stateDir must be on the pod's volume",
+		},
+		{name: "no node name", prepare: func(f *fixture) { f.launcher.Pod.Node = "" }, want: "spec.nodeName"},
+		{
+			name: "annotations that are none", prepare: func(f *fixture) { f.writeFile("annotations", "zone: z") },
+			want: "read annotations: line",
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -138,8 +144,12 @@ func TestWaitsForPDLeader(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := newFixture(t, "demo-0")
 				f.network.hasLeader = false
-				f.setPlan(startplan.Plan{Component: component, Program: "/program", Args: []string{"${MEMBER_IP}"}, DataDir: f.path("data")})
-				f.writeMembership(startplan.Membership{State: startplan.ClusterNew, Members: []startplan.PDMember{plannedMember(0, "demo-0")}})
+				f.setPlan(startplan.Plan{
+					Component: component, Program: "/program", Args: []string{"${MEMBER_IP}"}, DataDir: f.path("data"),
+				})
+				f.writeMembership(startplan.Membership{
+					State: startplan.ClusterNew, Members: []startplan.PDMember{plannedMember(0, "demo-0")},
+				})
 				f.startLauncher()
 				if component == naming.PD {
 					f.requireStarted("127.2.0.0")
@@ -148,7 +158,9 @@ func TestWaitsForPDLeader(t *testing.T) {
 				f.requireWaiting("a PD leader")
 				f.network.update(func(n *fakeNetwork) { n.hasLeader = true })
 				f.advance(time.Second)
-				f.requireStarted(map[naming.Component]string{naming.Store: "127.1.0.0", naming.Proxy: "127.244.0.7"}[component])
+				f.requireStarted(map[naming.Component]string{
+					naming.Store: "127.1.0.0", naming.Proxy: "127.244.0.7",
+				}[component])
 			})
 		})
 	}

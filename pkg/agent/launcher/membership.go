@@ -36,14 +36,16 @@ func (l *Launcher) checkMembership(ctx context.Context, values startplan.Values,
 	missing := l.unconnectedPDs(planned)
 	facts := membership.Facts{Self: l.Pod.Name, Planned: planned, Data: data, Answers: l.askOtherPDs(ctx, planned)}
 	if len(missing) > 0 && waited < connectWait && !membership.IsKnownMember(facts) {
-		return &Wait{For: "the other PDs' pods", Detail: "no connection to " + strings.Join(missing, ", ") + " yet"}, nil
+		return &Wait{For: "the other PDs' pods", Detail: "no connection to " + strings.Join(missing, ", ") + " yet"},
+			nil
 	}
 	verdict := membership.Decide(facts)
 	if !verdict.MayStart {
 		return &Wait{For: verdict.WaitFor, Detail: verdict.Detail, NeedsEmptyVolume: verdict.NeedsEmptyVolume}, nil
 	}
 	if data.HasLeftovers {
-		l.Log.Warn("the data directory holds the remains of a failed start; PD starts as if it were empty", "dir", l.Plan.DataDir)
+		l.Log.Warn("the data directory holds the remains of a failed start; PD starts as if it were empty",
+			"dir", l.Plan.DataDir)
 	}
 	values[startplan.InitialCluster] = verdict.InitialCluster
 	values[startplan.InitialClusterState] = string(planned.State)

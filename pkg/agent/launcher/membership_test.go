@@ -35,12 +35,15 @@ func newEmptyPD(t *testing.T, state startplan.ClusterState) *fixture {
 }
 
 func twoPDs(state startplan.ClusterState) startplan.Membership {
-	return startplan.Membership{State: state, Members: []startplan.PDMember{plannedMember(0, "pd-0"), plannedMember(1, "pd-1")}}
+	return startplan.Membership{
+		State: state, Members: []startplan.PDMember{plannedMember(0, "pd-0"), plannedMember(1, "pd-1")},
+	}
 }
 
 func plannedMember(ordinal int32, name string) startplan.PDMember {
 	return startplan.PDMember{
-		Name: name, PeerURL: naming.PDMemberURL(ordinal, naming.PDPeerPort), ClientURL: naming.PDMemberURL(ordinal, naming.PDClientPort),
+		Name: name, PeerURL: naming.PDMemberURL(ordinal, naming.PDPeerPort),
+		ClientURL: naming.PDMemberURL(ordinal, naming.PDClientPort),
 	}
 }
 
@@ -131,7 +134,9 @@ func TestPDRereadsMembership(t *testing.T) {
 		f.startLauncher()
 		f.requireWaiting("the operator to write the membership of PD, " + f.path("join"))
 
-		f.writeMembership(startplan.Membership{State: startplan.ClusterNew, Members: []startplan.PDMember{plannedMember(0, "pd-0")}})
+		f.writeMembership(startplan.Membership{
+			State: startplan.ClusterNew, Members: []startplan.PDMember{plannedMember(0, "pd-0")},
+		})
 		f.advance(time.Second)
 		f.requireWaiting("the operator to list pd-1 among PD's members")
 
@@ -152,11 +157,19 @@ func TestPDMembershipFails(t *testing.T) {
 		prepare func(*fixture)
 		want    string
 	}{
-		{"one that is none", func(f *fixture) { f.writeFile("join", `{"version":1,"state":"new","members":[]}`) }, "join: decode PD's membership: join.members: empty"},
-		{"one that cannot be read", func(f *fixture) {
-			require.NoError(f, os.Remove(f.path("join")))
-			require.NoError(f, os.Mkdir(f.path("join"), 0o755))
-		}, "read the membership of PD"},
+		{
+			name:    "one that is none",
+			prepare: func(f *fixture) { f.writeFile("join", `{"version":1,"state":"new","members":[]}`) },
+			want:    "join: decode PD's membership: join.members: empty",
+		},
+		{
+			name: "one that cannot be read",
+			prepare: func(f *fixture) {
+				require.NoError(f, os.Remove(f.path("join")))
+				require.NoError(f, os.Mkdir(f.path("join"), 0o755))
+			},
+			want: "read the membership of PD",
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

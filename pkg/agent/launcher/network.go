@@ -37,7 +37,9 @@ type LinkNetwork struct {
 func NewLinkNetwork(l *link.Link) *LinkNetwork {
 	return &LinkNetwork{link: l, transport: &http.Transport{
 		DisableKeepAlives: true,
-		DialContext:       func(ctx context.Context, _, address string) (net.Conn, error) { return l.Dial(ctx, address) },
+		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
+			return l.Dial(ctx, address)
+		},
 	}}
 }
 
@@ -55,7 +57,9 @@ func (n *LinkNetwork) IntroduceReplicas(ctx context.Context, pod Pod) {
 	}
 	pd := n.pdClient("http://" + naming.PDLeaderAPIAddress)
 	defer pd.Close()
-	introducer := introduce.Introducer{Address: hostPort(member, naming.StoreRaftPort), PD: pd, Reachable: n.link.IsServed}
+	introducer := introduce.Introducer{
+		Address: hostPort(member, naming.StoreRaftPort), PD: pd, Reachable: n.link.IsServed,
+	}
 	introducer.Run(ctx)
 }
 
@@ -67,7 +71,10 @@ func (n *LinkNetwork) MoveLeaders(ctx context.Context, pod Pod) error {
 	}
 	pd := pdapi.New([]string{"http://" + naming.PDLeaderAPIAddress}, pdapi.Options{Transport: n.transport})
 	defer pd.Close()
-	store := handover.Store{Address: hostPort(member, naming.StoreRaftPort), PD: pd, Reachable: n.link.IsServed, RetryInterval: 200 * time.Millisecond}
+	store := handover.Store{
+		Address: hostPort(member, naming.StoreRaftPort), PD: pd, Reachable: n.link.IsServed,
+		RetryInterval: 200 * time.Millisecond,
+	}
 	return store.MoveLeaders(ctx)
 }
 
@@ -111,7 +118,9 @@ func listMembers(ctx context.Context, pd pdapi.Client) ([]membership.Member, err
 	listed, err := pd.Members(ctx)
 	var members []membership.Member
 	for _, m := range listed {
-		members = append(members, membership.Member{ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: m.ClientURLs})
+		members = append(members, membership.Member{
+			ID: m.ID, Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: m.ClientURLs,
+		})
 	}
 	return members, err
 }

@@ -23,7 +23,10 @@ const twoMembers = `{"members":[
 
 func TestListMembers(t *testing.T) {
 	want := []membership.Member{
-		{ID: 0xa8d266ad6d4e1f3c, Name: "pd-0", PeerURLs: []string{"http://pd-0:2380"}, ClientURLs: []string{"http://pd-0:2379"}},
+		{
+			ID: 0xa8d266ad6d4e1f3c, Name: "pd-0", PeerURLs: []string{"http://pd-0:2380"},
+			ClientURLs: []string{"http://pd-0:2379"},
+		},
 		{ID: 2, PeerURLs: []string{"http://pd-1:2380"}, ClientURLs: []string{}},
 	}
 	tests := []struct {
@@ -46,7 +49,9 @@ func TestListMembers(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			mux := http.NewServeMux()
-			mux.HandleFunc("GET /v2/members", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(tt.list)) })
+			mux.HandleFunc("GET /v2/members", func(w http.ResponseWriter, _ *http.Request) {
+				_, _ = w.Write([]byte(tt.list))
+			})
 			mux.HandleFunc("GET /health", func(w http.ResponseWriter, r *http.Request) {
 				if tt.health == "" {
 					<-r.Context().Done()

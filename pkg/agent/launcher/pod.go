@@ -31,7 +31,8 @@ func PodFromEnv(getenv func(string) string) (Pod, error) {
 		return Pod{}, errors.New("POD_NAME is empty: the container's environment must set it from metadata.name")
 	}
 	if _, err := netip.ParseAddr(pod.IP); err != nil {
-		return Pod{}, fmt.Errorf("POD_IP %q is not an IP address: the container's environment must set it from status.podIP", pod.IP)
+		return Pod{}, fmt.Errorf("POD_IP %q is not an IP address: the container's environment must set it from "+
+			"status.podIP", pod.IP)
 	}
 	return pod, nil
 }

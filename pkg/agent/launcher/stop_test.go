@@ -44,11 +44,14 @@ func TestEvictedStoreStopsAfterHandover(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "annotations")
-			require.NoError(t, os.WriteFile(path, fmt.Appendf(nil, "%s=%q", naming.AnnotationEvicting, "2026-01-01T00:00:00Z "+test.purpose), 0o600))
+			require.NoError(t, os.WriteFile(path,
+				fmt.Appendf(nil, "%s=%q", naming.AnnotationEvicting, "2026-01-01T00:00:00Z "+test.purpose), 0o600))
 			synctest.Test(t, func(t *testing.T) {
 				ctx, terminate := context.WithCancel(t.Context())
 				defer terminate()
-				l := Launcher{AnnotationsPath: path, Network: slowHandover{takes: test.takes}, Log: slog.New(slog.DiscardHandler)}
+				l := Launcher{
+					AnnotationsPath: path, Network: slowHandover{takes: test.takes}, Log: slog.New(slog.DiscardHandler),
+				}
 				l.RunProgram = func(running context.Context, _ string, _ []string) error {
 					terminate()
 					<-running.Done()

@@ -34,11 +34,13 @@ func (l *Launcher) ensureVolumeOwner() error {
 		return nil
 	case "", l.Plan.TakeOver:
 		if err := atomicfile.Write(path, 0o644, strings.NewReader(l.Plan.Cluster+"\n")); err != nil {
-			return fmt.Errorf("record the owner of the volume's data: %w: the plan's stateDir must be on the pod's volume", err)
+			return fmt.Errorf("record the owner of the volume's data: %w: "+
+				"the plan's stateDir must be on the pod's volume", err)
 		}
 		return nil
 	default:
-		return fmt.Errorf("the volume holds data of cluster %s, but this is %s: to use that data, annotate the CellCluster with %s=%s; to start empty, delete the volume claim",
+		return fmt.Errorf("the volume holds data of cluster %s, but this is %s: to use that data, "+
+			"annotate the CellCluster with %s=%s; to start empty, delete the volume claim",
 			owner, l.Plan.Cluster, naming.AnnotationTakeOver, owner)
 	}
 }

@@ -34,7 +34,8 @@ func (s *waitLogger) log(wait Wait, now time.Time) {
 		s.logger.Info("waiting", "for", wait.For, "now", wait.Detail)
 	case now.Sub(s.lastLogged) >= s.interval:
 		s.lastLogged = now
-		s.logger.Info("still waiting", "for", wait.For, "now", wait.Detail, "waited", now.Sub(s.since).Round(time.Second))
+		s.logger.Info("still waiting", "for", wait.For, "now", wait.Detail, "waited",
+			now.Sub(s.since).Round(time.Second))
 	}
 	s.latest = wait
 }

@@ -41,13 +41,16 @@ func (w *WaitStatus) ServeHealth(conn net.Conn) {
 	if err != nil || request.URL.Path != "/health" || wait == nil {
 		return
 	}
-	text, err := json.Marshal(health{Health: "false", WaitsFor: wait.For, Now: wait.Detail, NeedsVolume: wait.NeedsEmptyVolume})
+	text, err := json.Marshal(health{
+		Health: "false", WaitsFor: wait.For, Now: wait.Detail, NeedsVolume: wait.NeedsEmptyVolume,
+	})
 	if err != nil {
 		return
 	}
 	response := http.Response{
 		StatusCode: http.StatusServiceUnavailable, ProtoMajor: 1, ProtoMinor: 1, Close: true,
-		Header: http.Header{"Content-Type": {"application/json"}}, ContentLength: int64(len(text)), Body: io.NopCloser(bytes.NewReader(text)),
+		Header: http.Header{"Content-Type": {"application/json"}}, ContentLength: int64(len(text)),
+		Body: io.NopCloser(bytes.NewReader(text)),
 	}
 	_ = response.Write(conn) // an error means that the client has left
 }

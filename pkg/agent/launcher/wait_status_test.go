@@ -42,7 +42,8 @@ func TestServeHealth(t *testing.T) {
 	status, body, err := ask("/health")
 	require.NoError(t, err)
 	assert.Equal(t, http.StatusServiceUnavailable, status)
-	assert.JSONEq(t, `{"health":"false","waitsFor":"the operator","now":"its volume is empty","needsVolume":true}`, body)
+	assert.JSONEq(t, `{"health":"false","waitsFor":"the operator","now":"its volume is empty","needsVolume":true}`,
+		body)
 	_, _, err = ask("/pd/api/v1/stores")
 	assert.Error(t, err, "nobody speaks for PD itself")
 }

@@ -23,8 +23,9 @@ type pdCalls struct {
 }
 
 // The new leader of a cell does nothing until PD has answered its heartbeat, and loses the leadership after 10
-// ticks (-threshold-raft-election in cmd/cell/cell.go of Elasticell), 800 ms by default. Cell heartbeats therefore fail early, and earlier still if PD's node does not even
-// acknowledge the data. No order of PD is lost, since PD repeats its orders.
+// ticks (-threshold-raft-election in cmd/cell/cell.go of Elasticell), 800 ms by default. Cell heartbeats therefore fail
+// early, and earlier still if PD's node does not even acknowledge the data. No order of PD is lost, since PD repeats
+// its orders.
 const (
 	acknowledgeLimit   = 300 * time.Millisecond
 	cellHeartbeatLimit = 500 * time.Millisecond

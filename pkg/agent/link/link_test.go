@@ -169,7 +169,8 @@ func TestNewPodIsIntroduced(t *testing.T) {
 	proxy := ps.start("proxy", "127.0.9.2", finds("127.0.9.1"))
 	eventually(t, func() bool { return len(proxy.Pods()) == 1 }, "the proxy is connected with PD")
 	ps.start("store", "127.0.9.3", finds("127.0.9.1"))
-	eventually(t, func() bool { return len(proxy.Pods()) == 2 }, "the proxy is connected with the new store, which neither has looked for")
+	eventually(t, func() bool { return len(proxy.Pods()) == 2 },
+		"the proxy is connected with the new store, which neither has looked for")
 }
 
 // An address refuses connections while no program serves it. A proxy retries a refused request, but may lose a request
@@ -212,7 +213,9 @@ func TestSilentPodIsCalledAgain(t *testing.T) {
 		conn, _ := silent.Accept()
 		called <- conn
 	}()
-	a := ps.start("a", "127.0.9.1", func(c *Config) { c.FindPods = func(context.Context) []string { return []string{"127.0.9.2"} } })
+	a := ps.start("a", "127.0.9.1", func(c *Config) {
+		c.FindPods = func(context.Context) []string { return []string{"127.0.9.2"} }
+	})
 	defer (<-called).Close()
 	require.NoError(t, silent.Close())
 	ps.start("b", "127.0.9.2", func(c *Config) { c.FindPods = func(context.Context) []string { return nil } })
@@ -248,9 +251,11 @@ func TestLostSessionIsNoError(t *testing.T) {
 	a, b := ps.start("a", "127.0.9.1", logTo(0)), ps.start("b", "127.0.9.2", logTo(1))
 	eventually(t, func() bool { return len(a.Pods()) == 1 && len(b.Pods()) == 1 }, "the pods are connected")
 	b.stop()
-	eventually(t, func() bool { return strings.Contains(logs[0].String(), "lost the connection") }, "a says that it has lost b")
+	eventually(t, func() bool { return strings.Contains(logs[0].String(), "lost the connection") },
+		"a says that it has lost b")
 	assert.NotContains(t, logs[0].String(), "error")
-	assert.Never(t, func() bool { return strings.Contains(logs[1].String(), "lost the connection") }, 300*time.Millisecond, 10*time.Millisecond,
+	assert.Never(t, func() bool { return strings.Contains(logs[1].String(), "lost the connection") },
+		300*time.Millisecond, 10*time.Millisecond,
 		"b has ended the connection itself")
 }
 
@@ -317,7 +322,8 @@ func TestCallsReachPDLeader(t *testing.T) {
 	http2.SetUnencryptedHTTP2(true)
 	client := http.Client{Transport: &http.Transport{Protocols: &http2}, Timeout: 10 * time.Second}
 	call := func(name string) (answer, status string) {
-		response, err := client.Post("http://"+leading+"/pdpb.PDService/"+name, "application/grpc", strings.NewReader("question"))
+		response, err := client.Post("http://"+leading+"/pdpb.PDService/"+name, "application/grpc",
+			strings.NewReader("question"))
 		if err != nil {
 			return err.Error(), ""
 		}
@@ -328,7 +334,8 @@ func TestCallsReachPDLeader(t *testing.T) {
 		}
 		return string(body), response.Trailer.Get("Grpc-Status") + response.Header.Get("Grpc-Status")
 	}
-	eventually(t, func() bool { _, status := call("CellHeartbeat"); return status == "10" }, "a heartbeat fails while no PD leads")
+	eventually(t, func() bool { _, status := call("CellHeartbeat"); return status == "10" },
+		"a heartbeat fails while no PD leads")
 
 	answers := make(chan string, 1)
 	go func() {
@@ -346,7 +353,8 @@ func TestCallsReachPDLeader(t *testing.T) {
 	first.stopServing(leading)
 	eventually(t, func() bool { answer, _ := call("GetStore"); return answer == "pd-1" }, "the new leader is reached")
 	second.stop()
-	eventually(t, func() bool { _, status := call("CellHeartbeat"); return status == "10" }, "a heartbeat fails when the leader is lost")
+	eventually(t, func() bool { _, status := call("CellHeartbeat"); return status == "10" },
+		"a heartbeat fails when the leader is lost")
 }
 
 func TestOutsideAddresses(t *testing.T) {
@@ -359,7 +367,9 @@ func TestOutsideAddresses(t *testing.T) {
 		_, _ = io.WriteString(conn, "own\n")
 		_ = conn.Close()
 	})
-	ps.start("a", "127.0.9.1", func(c *Config) { c.OutsideAddresses = map[string]string{open: program.Addr().String()} })
+	ps.start("a", "127.0.9.1", func(c *Config) {
+		c.OutsideAddresses = map[string]string{open: program.Addr().String()}
+	})
 	eventually(t, func() bool { return askName(open) == "own" }, "somebody outside of the cluster reaches the program")
 }
 

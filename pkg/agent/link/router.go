@@ -47,7 +47,8 @@ type storeConn struct {
 }
 
 const (
-	// roundPause is the first pause after all stores have refused a request. Each round doubles the pause, up to maxPause.
+	// roundPause is the first pause after all stores have refused a request. Each round doubles the pause, up to
+	// maxPause.
 	roundPause = 10 * time.Millisecond
 	maxPause   = 200 * time.Millisecond
 	// requestLimit is how long a request waits for a store that carries it out.

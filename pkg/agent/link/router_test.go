@@ -85,7 +85,9 @@ func newCluster(t *testing.T) *cluster {
 	})}
 	for i, ip := range []string{"127.0.9.2", "127.0.9.3"} {
 		c.addresses[i] = (&net.TCPAddr{IP: net.IPv4(127, 1, 0, byte(i)), Port: port}).String()
-		c.pods[i] = ps.start([]string{"store-0", "store-1"}[i], ip, func(c *Config) { c.Uses = func(string) bool { return false } })
+		c.pods[i] = ps.start([]string{"store-0", "store-1"}[i], ip, func(c *Config) {
+			c.Uses = func(string) bool { return false }
+		})
 		c.stores[i] = startStore(c.pods[i], c.addresses[i])
 	}
 	eventually(t, func() bool { return len(c.proxy.servedAddresses(port)) == 2 }, "both stores are known")
@@ -176,7 +178,8 @@ func TestRequestWaitsForElection(t *testing.T) {
 	c := newCluster(t)
 	conn := c.connect(0)
 	c.send(conn, "a")
-	eventually(t, func() bool { return c.stores[0].asked.Load() > 1 && c.stores[1].asked.Load() > 1 }, "both stores are asked again")
+	eventually(t, func() bool { return c.stores[0].asked.Load() > 1 && c.stores[1].asked.Load() > 1 },
+		"both stores are asked again")
 	c.stores[0].leads.Store(true)
 	id, by := c.answer(bufio.NewReader(conn))
 	assert.Equal(t, []string{"a", "store-0"}, []string{id, by})
@@ -229,7 +232,9 @@ func TestInvalidFrames(t *testing.T) {
 	}
 	_, err := readFrame(bufio.NewReader(strings.NewReader("\x01\x00\x00\x00\x09x")), nil)
 	assert.ErrorIs(t, err, io.ErrUnexpectedEOF, "a frame that is cut off")
-	for name, message := range map[string]string{"no id": "\x10\x01", "an id that is cut off": "\x0a\x09x", "nothing": ""} {
+	for name, message := range map[string]string{
+		"no id": "\x10\x01", "an id that is cut off": "\x0a\x09x", "nothing": "",
+	} {
 		id, _ := parseHead([]byte("\x01\x00\x00\x00\x00" + message))
 		assert.Empty(t, id, name)
 	}

@@ -57,7 +57,8 @@ func checkVersion(data []byte) error {
 
 func validateVersion(version int) error {
 	if version > PlanVersion {
-		return fmt.Errorf("it has version %d, this launcher reads up to %d: the pod runs the launcher of an older release; "+
+		return fmt.Errorf("it has version %d, this launcher reads up to %d: "+
+			"the pod runs the launcher of an older release; "+
 			"delete the pod, so that it is created with the operator's launcher", version, PlanVersion)
 	}
 	if version < 1 {

@@ -64,7 +64,9 @@ func (l Location) Encode() ([]byte, error) {
 // runs, it falls back to the remembered location. That location counts only on the node for which it was
 // remembered, since a volume may move.
 func ChooseLocation(annotations map[string]string, node string, remembered Location, timedOut bool) (Location, bool) {
-	annotated := Location{Node: node, Zone: annotations[naming.AnnotationZone], Rack: annotations[naming.AnnotationRack]}
+	annotated := Location{
+		Node: node, Zone: annotations[naming.AnnotationZone], Rack: annotations[naming.AnnotationRack],
+	}
 	if annotated.IsKnown() {
 		return annotated, true
 	}

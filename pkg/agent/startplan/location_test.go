@@ -13,9 +13,12 @@ import (
 )
 
 func TestParseAnnotations(t *testing.T) {
-	got, err := ParseAnnotations([]byte("cell.deepfabric.com/rack=\"r 1\"\ncell.deepfabric.com/zone=\"z\\\"1\\n\"\nempty=\"\"\n\nurl=\"a=b\""))
+	got, err := ParseAnnotations([]byte("cell.deepfabric.com/rack=\"r 1\"\ncell.deepfabric.com/zone=\"z\\\"1\\n\"\n" +
+		"empty=\"\"\n\nurl=\"a=b\""))
 	require.NoError(t, err)
-	assert.Equal(t, map[string]string{naming.AnnotationRack: "r 1", naming.AnnotationZone: "z\"1\n", "empty": "", "url": "a=b"}, got)
+	assert.Equal(t,
+		map[string]string{naming.AnnotationRack: "r 1", naming.AnnotationZone: "z\"1\n", "empty": "", "url": "a=b"},
+		got)
 
 	for _, bad := range []string{"zone", "zone=z", "zone=\"z"} {
 		_, err := ParseAnnotations([]byte(bad))

@@ -61,5 +61,6 @@ func TestFillPlan(t *testing.T) {
 	assert.Equal(t, proxyPlan(), plan, "the plan itself stays as it was")
 
 	_, err = plan.Fill(Values{})
-	require.ErrorContains(t, err, "fill in file /etc/cell/proxy/cfg.json of the start plan: placeholder ${MEMBER_IP} has no value")
+	require.ErrorContains(t, err,
+		"fill in file /etc/cell/proxy/cfg.json of the start plan: placeholder ${MEMBER_IP} has no value")
 }

@@ -106,14 +106,17 @@ func TestDecodeRejectsInvalidPlans(t *testing.T) {
 		return changed
 	}
 	tests := []struct{ name, plan, want string }{
-		{"a newer version", change(`"version": 1`, `"version": 2, "new": {}`), "delete the pod"},
-		{"no version", change(`"version": 1,`, ``), "not written by the operator"},
-		{"an unknown field", change(`"cluster"`, `"clutser"`), "clutser"},
-		{"something behind it", valid + "{}", "after top-level value"},
-		{"no JSON", "start pd", "invalid character"},
-		{"nothing", "", "unexpected end"},
-		{"a bad file mode", change(`"dataDir"`, `"files": [{"path":"/a","mode":"rw","content":""}], "dataDir"`), "octal"},
-		{"an invalid plan", change(`"/usr/local/bin/pd"`, `"pd"`), "not an absolute path"},
+		{name: "a newer version", plan: change(`"version": 1`, `"version": 2, "new": {}`), want: "delete the pod"},
+		{name: "no version", plan: change(`"version": 1,`, ``), want: "not written by the operator"},
+		{name: "an unknown field", plan: change(`"cluster"`, `"clutser"`), want: "clutser"},
+		{name: "something behind it", plan: valid + "{}", want: "after top-level value"},
+		{name: "no JSON", plan: "start pd", want: "invalid character"},
+		{name: "nothing", want: "unexpected end"},
+		{
+			name: "a bad file mode",
+			plan: change(`"dataDir"`, `"files": [{"path":"/a","mode":"rw","content":""}], "dataDir"`), want: "octal",
+		},
+		{name: "an invalid plan", plan: change(`"/usr/local/bin/pd"`, `"pd"`), want: "not an absolute path"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -131,20 +134,50 @@ func TestValidateRejectsInvalidPlans(t *testing.T) {
 		edit func(*Plan)
 		want string
 	}{
-		{"no component", pdPlan, func(p *Plan) { p.Component = "" }, `component: ""`},
-		{"unknown component", pdPlan, func(p *Plan) { p.Component = "etcd" }, `"etcd" is none of`},
-		{"a relative program", storePlan, func(p *Plan) { p.Program = "bin/cell" }, "program:"},
-		{"a relative data directory", storePlan, func(p *Plan) { p.DataDir = "data" }, "dataDir:"},
-		{"location without a place to remember", storePlan, func(p *Plan) { p.StateDir = "" }, "stateDir:"},
-		{"no names of pods", proxyPlan, func(p *Plan) { p.Pods = nil }, "pods: empty"},
-		{"a file nobody could read", proxyPlan, func(p *Plan) { p.Files[0].Mode = 0 }, "files[0].mode"},
-		{"a file with more than permissions", proxyPlan, func(p *Plan) { p.Files[0].Mode = 0o4755 }, "files[0].mode"},
-		{"a relative file", proxyPlan, func(p *Plan) { p.Files[0].Path = "cfg.json" }, "files[0].path"},
-		{"a PD without data", pdPlan, func(p *Plan) { p.DataDir = "" }, "dataDir: a PD's plan"},
-		{"unknown placeholder", storePlan, func(p *Plan) { p.Args = []string{"${ZONES}"} }, "args[0] of the start plan: placeholder ${ZONES} is unknown"},
-		{"zone without location", storePlan, func(p *Plan) { p.Location = false }, "${ZONE} has no value: the plan must set location"},
-		{"initial cluster of a proxy", proxyPlan, func(p *Plan) { p.Files[0].Content = "${INITIAL_CLUSTER}" }, "only a PD has one"},
-		{"an open placeholder", storePlan, func(p *Plan) { p.Args = []string{"${POD_IP:1"} }, "closing brace"},
+		{name: "no component", plan: pdPlan, edit: func(p *Plan) { p.Component = "" }, want: `component: ""`},
+		{
+			name: "unknown component", plan: pdPlan, edit: func(p *Plan) { p.Component = "etcd" },
+			want: `"etcd" is none of`,
+		},
+		{name: "a relative program", plan: storePlan, edit: func(p *Plan) { p.Program = "bin/cell" }, want: "program:"},
+		{
+			name: "a relative data directory", plan: storePlan, edit: func(p *Plan) { p.DataDir = "data" },
+			want: "dataDir:",
+		},
+		{
+			name: "location without a place to remember", plan: storePlan, edit: func(p *Plan) { p.StateDir = "" },
+			want: "stateDir:",
+		},
+		{name: "no names of pods", plan: proxyPlan, edit: func(p *Plan) { p.Pods = nil }, want: "pods: empty"},
+		{
+			name: "a file nobody could read", plan: proxyPlan, edit: func(p *Plan) { p.Files[0].Mode = 0 },
+			want: "files[0].mode",
+		},
+		{
+			name: "a file with more than permissions", plan: proxyPlan,
+			edit: func(p *Plan) { p.Files[0].Mode = 0o4755 }, want: "files[0].mode",
+		},
+		{
+			name: "a relative file", plan: proxyPlan, edit: func(p *Plan) { p.Files[0].Path = "cfg.json" },
+			want: "files[0].path",
+		},
+		{name: "a PD without data", plan: pdPlan, edit: func(p *Plan) { p.DataDir = "" }, want: "dataDir: a PD's plan"},
+		{
+			name: "unknown placeholder", plan: storePlan, edit: func(p *Plan) { p.Args = []string{"${ZONES}"} },
+			want: "args[0] of the start plan: placeholder ${ZONES} is unknown",
+		},
+		{
+			name: "zone without location", plan: storePlan, edit: func(p *Plan) { p.Location = false },
+			want: "${ZONE} has no value: the plan must set location",
+		},
+		{
+			name: "initial cluster of a proxy", plan: proxyPlan,
+			edit: func(p *Plan) { p.Files[0].Content = "${INITIAL_CLUSTER}" }, want: "only a PD has one",
+		},
+		{
+			name: "an open placeholder", plan: storePlan, edit: func(p *Plan) { p.Args = []string{"${POD_IP:1"} },
+			want: "closing brace",
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -195,11 +228,17 @@ func TestEncodeMembershipRejectsInvalid(t *testing.T) {
 		edit func(*Membership)
 		want string
 	}{
-		{"unknown state", func(j *Membership) { j.State = "old" }, "join.state"},
-		{"no members", func(j *Membership) { j.Members = nil }, "join.members: empty"},
-		{"a member twice", func(j *Membership) { j.Members[1] = j.Members[0] }, "join.members[1]"},
-		{"a member's URL without port", func(j *Membership) { j.Members[1].PeerURL = "http://a" }, "join.members[1].peerURL"},
-		{"a member's URL of another scheme", func(j *Membership) { j.Members[1].ClientURL = "a:1" }, "join.members[1].clientURL"},
+		{name: "unknown state", edit: func(j *Membership) { j.State = "old" }, want: "join.state"},
+		{name: "no members", edit: func(j *Membership) { j.Members = nil }, want: "join.members: empty"},
+		{name: "a member twice", edit: func(j *Membership) { j.Members[1] = j.Members[0] }, want: "join.members[1]"},
+		{
+			name: "a member's URL without port", edit: func(j *Membership) { j.Members[1].PeerURL = "http://a" },
+			want: "join.members[1].peerURL",
+		},
+		{
+			name: "a member's URL of another scheme", edit: func(j *Membership) { j.Members[1].ClientURL = "a:1" },
+			want: "join.members[1].clientURL",
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

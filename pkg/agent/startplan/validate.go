@@ -23,7 +23,8 @@ func (p Plan) Validate() error {
 	errs = append(errs, validateAbsolutePath("program", p.Program, true),
 		validateAbsolutePath("dataDir", p.DataDir, false), validateAbsolutePath("stateDir", p.StateDir, false))
 	if p.Location && p.StateDir == "" {
-		errs = append(errs, errors.New("stateDir: the location is remembered there, so a plan with location must set it"))
+		errs = append(errs,
+			errors.New("stateDir: the location is remembered there, so a plan with location must set it"))
 	}
 	if len(p.Pods) == 0 {
 		errs = append(errs, errors.New("pods: empty, must name the pods of the cluster"))
@@ -31,7 +32,8 @@ func (p Plan) Validate() error {
 	for i, file := range p.Files {
 		errs = append(errs, validateAbsolutePath(fmt.Sprintf("files[%d].path", i), file.Path, true))
 		if file.Mode == 0 || file.Mode > 0o777 {
-			errs = append(errs, fmt.Errorf("files[%d].mode: %04o is not a permission the program could read with", i, uint32(file.Mode)))
+			errs = append(errs, fmt.Errorf("files[%d].mode: %04o is not a permission the program could read with",
+				i, uint32(file.Mode)))
 		}
 	}
 	if p.Component == naming.PD && p.DataDir == "" {
@@ -60,7 +62,8 @@ func validateMembership(membership Membership) error {
 	for i, m := range membership.Members {
 		field := fmt.Sprintf("join.members[%d]", i)
 		if m.Name == "" || seen[m.Name] || seen[m.PeerURL] {
-			errs = append(errs, fmt.Errorf("%s: name %q and peer URL %q must be set and not repeat another member's", field, m.Name, m.PeerURL))
+			errs = append(errs, fmt.Errorf("%s: name %q and peer URL %q must be set and not repeat another member's",
+				field, m.Name, m.PeerURL))
 		}
 		seen[m.Name], seen[m.PeerURL] = true, true
 		errs = append(errs, validateURL(field+".peerURL", m.PeerURL), validateURL(field+".clientURL", m.ClientURL))

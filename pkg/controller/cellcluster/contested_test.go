@@ -26,7 +26,8 @@ func TestForeignAutoscaler(t *testing.T) {
 			_, err = deployments.Update(s.t.Context(), d, metav1.UpdateOptions{FieldManager: "keda"})
 			require.NoError(s.t, err)
 			s.runFor(15 * time.Second)
-			if d, err = deployments.Get(s.t.Context(), "demo-proxy", metav1.GetOptions{}); err == nil && *d.Spec.Replicas == 6 {
+			d, err = deployments.Get(s.t.Context(), "demo-proxy", metav1.GetOptions{})
+			if err == nil && *d.Spec.Replicas == 6 {
 				kept++
 			}
 		}
@@ -36,10 +37,12 @@ func TestForeignAutoscaler(t *testing.T) {
 		simulate(t, func(s *simulation) {
 			s.createSettledCluster("demo")
 			assert.Zero(t, scale(s, 4))
-			assert.Empty(t, s.conditionReason(v1alpha1.ConditionDegraded), "occasional manual scaling does not degrade the cluster")
+			assert.Empty(t, s.conditionReason(v1alpha1.ConditionDegraded),
+				"occasional manual scaling does not degrade the cluster")
 			assert.Zero(t, scale(s, 2))
 			assert.Equal(t, v1alpha1.ReasonContested, s.conditionReason(v1alpha1.ConditionDegraded))
-			assert.Equal(t, "keda keeps changing Deployment demo-proxy, and the operator keeps reverting that; change the CellCluster instead; "+
+			assert.Equal(t, "keda keeps changing Deployment demo-proxy, and the operator keeps reverting that; "+
+				"change the CellCluster instead; "+
 				"to scale the proxies, omit spec.proxy.replicas", s.getCluster("demo").Status.Message)
 
 			s.editSpec("demo", func(c *v1alpha1.CellClusterSpec) { c.Proxy.Replicas = nil })

@@ -73,7 +73,8 @@ func (w *explainedWorld) cluster() *v1alpha1.CellCluster {
 }
 
 func (w *explainedWorld) runUntilReady() {
-	for second := 0; second < 5 || !meta.IsStatusConditionTrue(w.cluster().Status.Conditions, v1alpha1.ConditionReady); second++ {
+	for second := 0; second < 5 ||
+		!meta.IsStatusConditionTrue(w.cluster().Status.Conditions, v1alpha1.ConditionReady); second++ {
 		require.Less(w.t, second, 600, w.cluster().Status.Message)
 		w.Step()
 		time.Sleep(sim.StepDuration)
@@ -134,7 +135,8 @@ func TestObserveRefusedPod(t *testing.T) {
 	f := ct.Settled(cc)
 	f.Pods.Remove(f.Pods.Get(ct.Namespace, "demo-store-2"))
 	event := &corev1.Event{Message: "create Pod demo-store-2 in StatefulSet demo-store failed error: exceeded quota"}
-	c, err := ObserveObjects(controller.Options{ClusterResources: true}, cc, append(f.Objects(), event), ct.PDState(cc, ct.Stores(3)), ct.Now())
+	c, err := ObserveObjects(controller.Options{ClusterResources: true}, cc, append(f.Objects(), event),
+		ct.PDState(cc, ct.Stores(3)), ct.Now())
 	require.NoError(t, err)
 	e, err := Explain(t.Context(), c)
 	require.NoError(t, err)

@@ -54,7 +54,9 @@ func failureStores(c *observed.Cluster, old map[string]v1alpha1.FailureMember) m
 }
 
 // keepSince keeps the time of an existing entry.
-func keepSince(c *observed.Cluster, old map[string]v1alpha1.FailureMember, key string, f v1alpha1.FailureMember) v1alpha1.FailureMember {
+func keepSince(
+	c *observed.Cluster, old map[string]v1alpha1.FailureMember, key string, f v1alpha1.FailureMember,
+) v1alpha1.FailureMember {
 	now := metav1.NewTime(c.Now)
 	f.Since = &now
 	if before, ok := old[key]; ok && before.Since != nil {

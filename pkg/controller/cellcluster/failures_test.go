@@ -50,12 +50,16 @@ func (s *simulation) assertOnlyStatusWrites(most int) {
 
 // If PD answers with garbage or errors, or not at all, the operator reports that and does nothing else.
 func TestUnhealthyPD(t *testing.T) {
-	for name, mode := range map[string]pdsim.Mode{"panicking": pdsim.Panicking, "garbage": pdsim.Garbage, "silent": pdsim.Unresponsive} {
+	for name, mode := range map[string]pdsim.Mode{
+		"panicking": pdsim.Panicking, "garbage": pdsim.Garbage, "silent": pdsim.Unresponsive,
+	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(s *simulation) {
 				s.createSettledCluster("demo")
 				s.demoPD().SetAllModes(mode)
-				s.runUntil(3*time.Minute, "the status reports the problem", func() bool { return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonPDUnknown })
+				s.runUntil(3*time.Minute, "the status reports the problem", func() bool {
+					return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonPDUnknown
+				})
 				c := meta.FindStatusCondition(s.getCluster("demo").Status.Conditions, v1alpha1.ConditionAvailable)
 				assert.Equal(t, metav1.ConditionUnknown, c.Status)
 				s.ResetRequests()
@@ -64,7 +68,9 @@ func TestUnhealthyPD(t *testing.T) {
 					s.assertOnlyStatusWrites(3)
 				}
 				s.demoPD().SetAllModes(pdsim.Healthy)
-				s.runUntil(2*time.Minute, "the cluster is Ready again", func() bool { return s.hasCondition("demo", v1alpha1.ConditionReady) })
+				s.runUntil(2*time.Minute, "the cluster is Ready again", func() bool {
+					return s.hasCondition("demo", v1alpha1.ConditionReady)
+				})
 			})
 		})
 	}
@@ -86,7 +92,9 @@ func TestPDWithAnotherClusterID(t *testing.T) {
 		s.farm.Add(fresh)
 		e.halted = true
 		s.editSpec("demo", func(c *v1alpha1.CellClusterSpec) { c.Proxy.Replicas = new(int32(3)) })
-		s.runUntil(2*time.Minute, "the status reports the problem", func() bool { return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonPDClusterChanged })
+		s.runUntil(2*time.Minute, "the status reports the problem", func() bool {
+			return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonPDClusterChanged
+		})
 		for _, call := range fresh.Calls() {
 			assert.Equal(t, "GET", call.Method)
 		}
@@ -113,14 +121,17 @@ func TestRecoveryFromBadImage(t *testing.T) {
 				s.runUntil(2*time.Minute, "the status reports the problem", func() bool {
 					return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonPodFailing
 				})
-				assert.Contains(t, s.getCluster("demo").Status.Message, "container "+name+": ErrImagePull: no such image")
+				assert.Contains(t, s.getCluster("demo").Status.Message,
+					"container "+name+": ErrImagePull: no such image")
 				assert.EqualValues(t, "Degraded", s.getCluster("demo").Status.Phase)
 				s.runFor(70 * time.Second) // by now the claims are labelled with IDs
 				s.ResetRequests()
 				s.idleFor(time.Minute)
 				s.assertOnlyStatusWrites(0)
 				s.editSpec("demo", func(c *v1alpha1.CellClusterSpec) { set(c, name+":2") })
-				s.runUntil(5*time.Minute, "demo is Ready", func() bool { return s.hasCondition("demo", v1alpha1.ConditionReady) })
+				s.runUntil(5*time.Minute, "demo is Ready", func() bool {
+					return s.hasCondition("demo", v1alpha1.ConditionReady)
+				})
 			})
 		})
 	}
@@ -130,10 +141,14 @@ func TestUnschedulablePods(t *testing.T) {
 	simulate(t, func(s *simulation) {
 		s.kubernetes.unschedulable["demo"] = true
 		s.createCluster("demo")
-		s.runUntil(time.Minute, "the status reports the problem", func() bool { return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonUnschedulable })
+		s.runUntil(time.Minute, "the status reports the problem", func() bool {
+			return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonUnschedulable
+		})
 		assert.Contains(t, s.getCluster("demo").Status.Message, " cannot be scheduled: ")
 		s.kubernetes.unschedulable["demo"] = false
-		s.runUntil(2*time.Minute, "demo is Ready", func() bool { return s.hasCondition("demo", v1alpha1.ConditionReady) })
+		s.runUntil(2*time.Minute, "demo is Ready", func() bool {
+			return s.hasCondition("demo", v1alpha1.ConditionReady)
+		})
 	})
 }
 
@@ -143,17 +158,23 @@ func TestNameConflict(t *testing.T) {
 	simulate(t, func(s *simulation) {
 		services := s.OtherKube.CoreV1().Services(ct.Namespace)
 		theirs, err := services.Create(t.Context(), &corev1.Service{
-			ObjectMeta: metav1.ObjectMeta{Namespace: ct.Namespace, Name: "demo-pd"}, Spec: corev1.ServiceSpec{Type: corev1.ServiceTypeNodePort},
+			ObjectMeta: metav1.ObjectMeta{Namespace: ct.Namespace, Name: "demo-pd"},
+			Spec:       corev1.ServiceSpec{Type: corev1.ServiceTypeNodePort},
 		}, metav1.CreateOptions{FieldManager: "kubectl-create"})
 		require.NoError(t, err)
 		s.createCluster("demo")
-		s.runUntil(2*time.Minute, "the status reports the problem", func() bool { return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonNameConflict })
-		assert.Contains(t, s.getCluster("demo").Status.Message, "Service demo-pd exists but does not belong to this cluster")
+		s.runUntil(2*time.Minute, "the status reports the problem", func() bool {
+			return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonNameConflict
+		})
+		assert.Contains(t, s.getCluster("demo").Status.Message,
+			"Service demo-pd exists but does not belong to this cluster")
 		live, err := services.Get(t.Context(), "demo-pd", metav1.GetOptions{})
 		require.NoError(t, err)
 		assert.Equal(t, theirs, live)
 		require.NoError(t, services.Delete(t.Context(), "demo-pd", metav1.DeleteOptions{}))
-		s.runUntil(5*time.Minute, "demo is Ready", func() bool { return s.hasCondition("demo", v1alpha1.ConditionReady) })
+		s.runUntil(5*time.Minute, "demo is Ready", func() bool {
+			return s.hasCondition("demo", v1alpha1.ConditionReady)
+		})
 	})
 }
 
@@ -162,11 +183,14 @@ func TestFailingWrites(t *testing.T) {
 	var broken atomic.Bool
 	broken.Store(true)
 	refuse := func(clienttesting.Action) (bool, runtime.Object, error) {
-		return broken.Load(), nil, apierrors.NewForbidden(schema.GroupResource{Resource: "statefulsets"}, "demo-pd", errors.New("exceeded quota"))
+		return broken.Load(), nil, apierrors.NewForbidden(schema.GroupResource{Resource: "statefulsets"}, "demo-pd",
+			errors.New("exceeded quota"))
 	}
 	simulate(t, func(s *simulation) {
 		s.createCluster("demo")
-		s.runUntil(2*time.Minute, "the status reports the problem", func() bool { return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonWriteFailed })
+		s.runUntil(2*time.Minute, "the status reports the problem", func() bool {
+			return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonWriteFailed
+		})
 		assert.Contains(t, s.getCluster("demo").Status.Message, "exceeded quota")
 		s.idleFor(2 * time.Minute)
 		s.ResetRequests()
@@ -179,8 +203,11 @@ func TestFailingWrites(t *testing.T) {
 		}
 		assert.LessOrEqual(t, attempts, 3, "in two minutes")
 		broken.Store(false)
-		s.runUntil(5*time.Minute, "demo is Ready", func() bool { return s.hasCondition("demo", v1alpha1.ConditionReady) })
-		assert.Zero(t, s.controller.queue.NumRequeues(types.NamespacedName{Namespace: ct.Namespace, Name: "demo"}), "the next failure begins anew")
+		s.runUntil(5*time.Minute, "demo is Ready", func() bool {
+			return s.hasCondition("demo", v1alpha1.ConditionReady)
+		})
+		assert.Zero(t, s.controller.queue.NumRequeues(types.NamespacedName{Namespace: ct.Namespace, Name: "demo"}),
+			"the next failure begins anew")
 	}, func(s *simulation) { s.Kube.PrependReactor("patch", "statefulsets", refuse) })
 }
 
@@ -221,11 +248,16 @@ func TestFailingPDKeepsItsVolume(t *testing.T) {
 func TestMissingStorageClass(t *testing.T) {
 	simulate(t, func(s *simulation) {
 		s.createCluster("demo", func(c *v1alpha1.CellCluster) { c.Spec.Store.StorageClassName = new("fast") })
-		s.runUntil(time.Minute, "the status reports the problem", func() bool { return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonWaitingForVolume })
+		s.runUntil(time.Minute, "the status reports the problem", func() bool {
+			return s.conditionReason(v1alpha1.ConditionDegraded) == v1alpha1.ReasonWaitingForVolume
+		})
 		assert.Contains(t, s.getCluster("demo").Status.Message, `StorageClass "fast" does not exist`)
-		_, err := s.OtherKube.StorageV1().StorageClasses().Create(t.Context(), ct.StorageClass("fast"), metav1.CreateOptions{})
+		_, err := s.OtherKube.StorageV1().StorageClasses().Create(t.Context(), ct.StorageClass("fast"),
+			metav1.CreateOptions{})
 		require.NoError(t, err)
-		s.runUntil(2*time.Minute, "demo is Ready", func() bool { return s.hasCondition("demo", v1alpha1.ConditionReady) })
+		s.runUntil(2*time.Minute, "demo is Ready", func() bool {
+			return s.hasCondition("demo", v1alpha1.ConditionReady)
+		})
 	})
 }
 
@@ -252,9 +284,11 @@ func TestDeletedStorageClass(t *testing.T) {
 		s.editSpec("demo", func(c *v1alpha1.CellClusterSpec) { c.Store.Replicas = 4 })
 		s.runFor(time.Minute)
 		assert.Equal(t, v1alpha1.ReasonWaitingForVolume, s.conditionReason(v1alpha1.ConditionDegraded))
-		assert.Equal(t, `spec.store.storageClassName: StorageClass "gp2" does not exist; create it`, s.getCluster("demo").Status.Message)
+		assert.Equal(t, `spec.store.storageClassName: StorageClass "gp2" does not exist; create it`,
+			s.getCluster("demo").Status.Message)
 	}, func(s *simulation) {
-		_, err := s.OtherKube.StorageV1().StorageClasses().Create(t.Context(), ct.StorageClass(*class), metav1.CreateOptions{})
+		_, err := s.OtherKube.StorageV1().StorageClasses().Create(t.Context(), ct.StorageClass(*class),
+			metav1.CreateOptions{})
 		require.NoError(t, err)
 	})
 }
@@ -265,8 +299,9 @@ func TestVolumesWithoutStorageClass(t *testing.T) {
 		s.createSettledCluster("demo", func(c *v1alpha1.CellCluster) { c.Spec.Store.StorageClassName = new("manual") })
 	}, func(s *simulation) {
 		_, err := s.OtherKube.CoreV1().PersistentVolumes().Create(t.Context(), &corev1.PersistentVolume{
-			ObjectMeta: metav1.ObjectMeta{Name: "disk-1"}, Spec: corev1.PersistentVolumeSpec{StorageClassName: "manual"},
-			Status: corev1.PersistentVolumeStatus{Phase: corev1.VolumeAvailable},
+			ObjectMeta: metav1.ObjectMeta{Name: "disk-1"},
+			Spec:       corev1.PersistentVolumeSpec{StorageClassName: "manual"},
+			Status:     corev1.PersistentVolumeStatus{Phase: corev1.VolumeAvailable},
 		}, metav1.CreateOptions{})
 		require.NoError(t, err)
 	})

@@ -99,7 +99,9 @@ func (k *fakeKubernetes) syncStatefulSet(s *appsv1.StatefulSet) {
 		}
 		claim := s.Spec.VolumeClaimTemplates[0].DeepCopy()
 		claim.Namespace, claim.Name = ct.Namespace, claim.Name+"-"+name
-		_, _ = k.OtherKube.CoreV1().PersistentVolumeClaims(ct.Namespace).Create(k.t.Context(), claim, metav1.CreateOptions{}) // may exist already
+		// May exist already.
+		_, _ = k.OtherKube.CoreV1().PersistentVolumeClaims(ct.Namespace).Create(k.t.Context(), claim,
+			metav1.CreateOptions{})
 		if k.podRefusal != "" {
 			k.recordFailedCreate(name, s)
 			continue
@@ -113,7 +115,8 @@ func (k *fakeKubernetes) syncDeployment(d *appsv1.Deployment) {
 	hash := desired.RestartHash(d.Spec.Template.Annotations)
 	have := map[string]bool{}
 	for _, p := range k.listPods(d.Spec.Selector.MatchLabels, owner) {
-		if n, _ := naming.Ordinal(p.Name); n >= *d.Spec.Replicas || !desired.IsUpToDate(p.Annotations, d.Spec.Template.Annotations) {
+		if n, _ := naming.Ordinal(p.Name); n >= *d.Spec.Replicas ||
+			!desired.IsUpToDate(p.Annotations, d.Spec.Template.Annotations) {
 			k.deletePod(p)
 		}
 		have[p.Name] = true
@@ -134,7 +137,10 @@ func (k *fakeKubernetes) syncDeployment(d *appsv1.Deployment) {
 	}
 	d = d.DeepCopy()
 	if d.Status.Conditions = nil; refused {
-		d.Status.Conditions = []appsv1.DeploymentCondition{{Type: appsv1.DeploymentReplicaFailure, Status: corev1.ConditionTrue, Reason: "FailedCreate", Message: k.podRefusal}}
+		d.Status.Conditions = []appsv1.DeploymentCondition{{
+			Type: appsv1.DeploymentReplicaFailure, Status: corev1.ConditionTrue, Reason: "FailedCreate",
+			Message: k.podRefusal,
+		}}
 	}
 	_, err := k.OtherKube.AppsV1().Deployments(d.Namespace).UpdateStatus(k.t.Context(), d, metav1.UpdateOptions{})
 	require.NoError(k.t, err)
@@ -152,8 +158,11 @@ func (k *fakeKubernetes) recordFailedCreate(pod string, s *appsv1.StatefulSet) {
 
 func (k *fakeKubernetes) createPod(name string, t *corev1.PodTemplateSpec, owner metav1.OwnerReference) {
 	_, err := k.OtherKube.CoreV1().Pods(ct.Namespace).Create(k.t.Context(), &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: ct.Namespace, Name: name, Labels: maps.Clone(t.Labels), Annotations: maps.Clone(t.Annotations), OwnerReferences: []metav1.OwnerReference{owner}},
-		Spec:       t.Spec,
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: ct.Namespace, Name: name, Labels: maps.Clone(t.Labels), Annotations: maps.Clone(t.Annotations),
+			OwnerReferences: []metav1.OwnerReference{owner},
+		},
+		Spec: t.Spec,
 	}, metav1.CreateOptions{})
 	require.NoError(k.t, err)
 }
@@ -230,7 +239,8 @@ func (e *fakeElasticell) startProgram(k *fakeKubernetes, p *corev1.Pod, c naming
 
 // formPD creates PD's cluster once a majority of the members in the start ConfigMap run.
 func (e *fakeElasticell) formPD(k *fakeKubernetes, cluster string) {
-	start, err := k.OtherKube.CoreV1().ConfigMaps(ct.Namespace).Get(k.t.Context(), naming.StartConfigMap(cluster), metav1.GetOptions{})
+	start, err := k.OtherKube.CoreV1().ConfigMaps(ct.Namespace).Get(k.t.Context(),
+		naming.StartConfigMap(cluster), metav1.GetOptions{})
 	require.NoError(k.t, err, "PDs run before they have a membership")
 	join, err := startplan.DecodeMembership([]byte(start.Data[startplan.MembershipKey]))
 	require.NoError(k.t, err)
@@ -239,7 +249,8 @@ func (e *fakeElasticell) formPD(k *fakeKubernetes, cluster string) {
 	var names []string
 	for _, m := range join.Members {
 		names = append(names, m.Name)
-		if p, err := k.OtherKube.CoreV1().Pods(ct.Namespace).Get(k.t.Context(), m.Name, metav1.GetOptions{}); err == nil && p.Status.PodIP != "" {
+		p, err := k.OtherKube.CoreV1().Pods(ct.Namespace).Get(k.t.Context(), m.Name, metav1.GetOptions{})
+		if err == nil && p.Status.PodIP != "" {
 			running++
 		}
 	}

@@ -25,11 +25,14 @@ const syncLimit = time.Minute
 
 // guardedSync runs a sync with a time limit and recovers from panics. Whatever is wrong with a cluster, it
 // neither blocks a worker for ever nor ends the process.
-func (ctl *Controller) guardedSync(ctx context.Context, k types.NamespacedName) (requeueAfter time.Duration, err error) {
+func (ctl *Controller) guardedSync(
+	ctx context.Context, k types.NamespacedName,
+) (requeueAfter time.Duration, err error) {
 	if !ctl.Informers.HasSynced(k.Namespace) {
 		return cacheRetryDelay, nil // the caches of another namespace were filled first, and Run has started
 	}
-	timeoutCtx, cancel := context.WithTimeoutCause(ctx, syncLimit, fmt.Errorf("the sync took longer than %v", syncLimit))
+	timeoutCtx, cancel := context.WithTimeoutCause(ctx, syncLimit,
+		fmt.Errorf("the sync took longer than %v", syncLimit))
 	defer cancel()
 	err = panics.Recover(func() error {
 		result, err := ctl.sync(timeoutCtx, k)
@@ -50,7 +53,8 @@ func (ctl *Controller) reportPanic(ctx context.Context, k types.NamespacedName, 
 		return nil
 	}
 	var r manager.Result
-	r.AddProblem(v1alpha1.ReasonOperatorFailed, "the operator cannot sync this cluster because of a bug, and retries at least once a minute; report the stack trace in its log: %v", panicked)
+	r.AddProblem(v1alpha1.ReasonOperatorFailed, "the operator cannot sync this cluster because of a bug, "+
+		"and retries at least once a minute; report the stack trace in its log: %v", panicked)
 	ctl.eventReporter.report(object, r)
 	next := object.DeepCopy()
 	next.Status.Message = r.Problems[0].Message

@@ -25,7 +25,8 @@ func TestSpecChanged(t *testing.T) {
 	base := func(change func(*corev1.Pod)) *corev1.Pod {
 		p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
 			UID: "1", Generation: 3, ResourceVersion: "5",
-			Labels: map[string]string{"a": "b"}, Annotations: map[string]string{"c": "d"}, OwnerReferences: []metav1.OwnerReference{owner},
+			Labels: map[string]string{"a": "b"}, Annotations: map[string]string{"c": "d"},
+			OwnerReferences: []metav1.OwnerReference{owner},
 		}}
 		change(p)
 		return p
@@ -34,12 +35,16 @@ func TestSpecChanged(t *testing.T) {
 		change func(*corev1.Pod)
 		want   bool
 	}{
-		"nothing":                 {func(*corev1.Pod) {}, false},
-		"the status alone":        {func(p *corev1.Pod) { p.ResourceVersion = "6"; p.Status.Phase = "Running" }, false},
-		"managed fields":          {func(p *corev1.Pod) { p.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: "x"}} }, false},
-		"the spec":                {func(p *corev1.Pod) { p.Generation = 4 }, true},
-		"another object":          {func(p *corev1.Pod) { p.UID = "2" }, true},
-		"it is being deleted":     {func(p *corev1.Pod) { p.DeletionTimestamp = &metav1.Time{Time: time.Unix(1, 0)} }, true},
+		"nothing":          {func(*corev1.Pod) {}, false},
+		"the status alone": {func(p *corev1.Pod) { p.ResourceVersion = "6"; p.Status.Phase = "Running" }, false},
+		"managed fields": {
+			func(p *corev1.Pod) { p.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: "x"}} }, false,
+		},
+		"the spec":       {func(p *corev1.Pod) { p.Generation = 4 }, true},
+		"another object": {func(p *corev1.Pod) { p.UID = "2" }, true},
+		"it is being deleted": {
+			func(p *corev1.Pod) { p.DeletionTimestamp = &metav1.Time{Time: time.Unix(1, 0)} }, true,
+		},
 		"a label":                 {func(p *corev1.Pod) { p.Labels["a"] = "x" }, true},
 		"an annotation":           {func(p *corev1.Pod) { delete(p.Annotations, "c") }, true},
 		"its owner is gone":       {func(p *corev1.Pod) { p.OwnerReferences = nil }, true},
@@ -70,13 +75,18 @@ func TestNodeChanged(t *testing.T) {
 		want   bool
 	}{
 		"a heartbeat": {func(n *corev1.Node) {
-			n.Status.Conditions = []corev1.NodeCondition{{Type: "Ready", Status: "True", LastHeartbeatTime: metav1.NewTime(ct.Now())}}
+			n.Status.Conditions = []corev1.NodeCondition{{
+				Type: "Ready", Status: "True", LastHeartbeatTime: metav1.NewTime(ct.Now()),
+			}}
 		}, false},
-		"it does not answer": {func(n *corev1.Node) { n.Status.Conditions = []corev1.NodeCondition{{Type: "Ready", Status: "Unknown"}} }, true},
-		"a taint":            {func(n *corev1.Node) { n.Spec.Taints = []corev1.Taint{{Key: "x"}} }, true},
-		"an annotation":      {func(n *corev1.Node) { n.Annotations = map[string]string{"x": "y"} }, false},
-		"a label":            {func(n *corev1.Node) { n.Labels["zone"] = "b" }, true},
-		"cordoned":           {func(n *corev1.Node) { n.Spec.Unschedulable = true }, true},
+		"it does not answer": {
+			func(n *corev1.Node) { n.Status.Conditions = []corev1.NodeCondition{{Type: "Ready", Status: "Unknown"}} },
+			true,
+		},
+		"a taint":       {func(n *corev1.Node) { n.Spec.Taints = []corev1.Taint{{Key: "x"}} }, true},
+		"an annotation": {func(n *corev1.Node) { n.Annotations = map[string]string{"x": "y"} }, false},
+		"a label":       {func(n *corev1.Node) { n.Labels["zone"] = "b" }, true},
+		"cordoned":      {func(n *corev1.Node) { n.Spec.Unschedulable = true }, true},
 	}
 	for name, test := range tests {
 		before, changed := ct.Node("n", "zone", "a"), ct.Node("n", "zone", "a")
@@ -97,9 +107,12 @@ func enqueuedClusters(t *testing.T, do func(ctl *Controller)) []string {
 		for _, cluster := range []string{"demo", "other"} {
 			x := ct.Cluster(cluster)
 			must(t, ctl.Informers.Scope("").Cells.Deepfabric().V1alpha1().CellClusters().Informer().GetStore().Add(x))
-			must(t, ctl.Informers.Scope("").Kube.Core().V1().Pods().Informer().GetStore().Add(ct.Pod(x, naming.Store, 0, ct.OnNode("node-of-"+cluster))))
-			must(t, ctl.Informers.Scope("").Kube.Core().V1().Pods().Informer().GetStore().Add(ct.Pod(x, naming.Store, 1, ct.OnNode("shared"))))
-			must(t, ctl.Informers.Scope("").Kube.Core().V1().PersistentVolumeClaims().Informer().GetStore().Add(ct.Claim(x, naming.Store, 0)))
+			must(t, ctl.Informers.Scope("").Kube.Core().V1().Pods().Informer().GetStore().Add(ct.Pod(x,
+				naming.Store, 0, ct.OnNode("node-of-"+cluster))))
+			must(t, ctl.Informers.Scope("").Kube.Core().V1().Pods().Informer().GetStore().Add(ct.Pod(x,
+				naming.Store, 1, ct.OnNode("shared"))))
+			must(t, ctl.Informers.Scope(
+				"").Kube.Core().V1().PersistentVolumeClaims().Informer().GetStore().Add(ct.Claim(x, naming.Store, 0)))
 		}
 		do(ctl)
 		time.Sleep(eventBatchDelay)
@@ -121,29 +134,41 @@ func must(t *testing.T, err error) {
 func TestEnqueue(t *testing.T) {
 	pod := ct.Pod(ct.Cluster("demo"), naming.PD, 0)
 	boundTo := func(namespace, claim string) *corev1.PersistentVolume {
-		return &corev1.PersistentVolume{Spec: corev1.PersistentVolumeSpec{ClaimRef: &corev1.ObjectReference{Namespace: namespace, Name: claim}}}
+		return &corev1.PersistentVolume{
+			Spec: corev1.PersistentVolumeSpec{ClaimRef: &corev1.ObjectReference{Namespace: namespace, Name: claim}},
+		}
 	}
 	tests := map[string]struct {
 		do   func(ctl *Controller)
 		want []string
 	}{
-		"a cluster":              {func(ctl *Controller) { ctl.enqueueCluster(ct.Cluster("demo")) }, []string{"ns/demo"}},
+		"a cluster": {
+			func(ctl *Controller) { ctl.enqueueCluster(ct.Cluster("demo")) }, []string{"ns/demo"},
+		},
 		"an object of a cluster": {func(ctl *Controller) { ctl.enqueueOwner(pod) }, []string{"ns/demo"}},
 		"many events are one": {func(ctl *Controller) {
 			for range 10 {
 				ctl.enqueueOwner(pod)
 			}
 		}, []string{"ns/demo"}},
-		"an object of nobody":             {func(ctl *Controller) { ctl.enqueueOwner(&corev1.Pod{}) }, nil},
-		"a node":                          {func(ctl *Controller) { ctl.enqueueNode(ct.Node("node-of-demo")) }, []string{"ns/demo"}},
-		"a node of two":                   {func(ctl *Controller) { ctl.enqueueNode(ct.Node("shared")) }, []string{"ns/demo", "ns/other"}},
-		"a node of none":                  {func(ctl *Controller) { ctl.enqueueNode(ct.Node("x")) }, nil},
-		"a volume":                        {func(ctl *Controller) { ctl.enqueueVolume(boundTo("ns", "data-demo-store-0")) }, []string{"ns/demo"}},
-		"a volume of another's claim":     {func(ctl *Controller) { ctl.enqueueVolume(boundTo("ns", "theirs")) }, nil},
-		"a volume that is not bound":      {func(ctl *Controller) { ctl.enqueueVolume(&corev1.PersistentVolume{}) }, nil},
-		"a volume of a namespace unknown": {func(ctl *Controller) { ctl.enqueueVolume(boundTo("elsewhere", "data-demo-store-0")) }, nil},
-		"all":                             {func(ctl *Controller) { ctl.enqueueAll(nil) }, []string{"ns/demo", "ns/other"}},
-		"news of PD":                      {func(ctl *Controller) { ctl.enqueueKey("ns/demo") }, []string{"ns/demo"}},
+		"an object of nobody": {func(ctl *Controller) { ctl.enqueueOwner(&corev1.Pod{}) }, nil},
+		"a node": {
+			func(ctl *Controller) { ctl.enqueueNode(ct.Node("node-of-demo")) }, []string{"ns/demo"},
+		},
+		"a node of two": {
+			func(ctl *Controller) { ctl.enqueueNode(ct.Node("shared")) }, []string{"ns/demo", "ns/other"},
+		},
+		"a node of none": {func(ctl *Controller) { ctl.enqueueNode(ct.Node("x")) }, nil},
+		"a volume": {
+			func(ctl *Controller) { ctl.enqueueVolume(boundTo("ns", "data-demo-store-0")) }, []string{"ns/demo"},
+		},
+		"a volume of another's claim": {func(ctl *Controller) { ctl.enqueueVolume(boundTo("ns", "theirs")) }, nil},
+		"a volume that is not bound":  {func(ctl *Controller) { ctl.enqueueVolume(&corev1.PersistentVolume{}) }, nil},
+		"a volume of a namespace unknown": {
+			func(ctl *Controller) { ctl.enqueueVolume(boundTo("elsewhere", "data-demo-store-0")) }, nil,
+		},
+		"all":        {func(ctl *Controller) { ctl.enqueueAll(nil) }, []string{"ns/demo", "ns/other"}},
+		"news of PD": {func(ctl *Controller) { ctl.enqueueKey("ns/demo") }, []string{"ns/demo"}},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) { assert.ElementsMatch(t, test.want, enqueuedClusters(t, test.do)) })
@@ -162,13 +187,18 @@ func TestCacheLookup(t *testing.T) {
 		must(t, kube.Core().V1().Services().Informer().GetStore().Add(&corev1.Service{ObjectMeta: meta}))
 		must(t, kube.Core().V1().ConfigMaps().Informer().GetStore().Add(&corev1.ConfigMap{ObjectMeta: meta}))
 		must(t, kube.Core().V1().Pods().Informer().GetStore().Add(&corev1.Pod{ObjectMeta: meta}))
-		must(t, kube.Core().V1().PersistentVolumeClaims().Informer().GetStore().Add(&corev1.PersistentVolumeClaim{ObjectMeta: meta}))
+		must(t, kube.Core().V1().PersistentVolumeClaims().Informer().GetStore().Add(&corev1.PersistentVolumeClaim{
+			ObjectMeta: meta,
+		}))
 		find := ctl.Informers.CacheLookup(k)
 		assert.Equal(t, cluster, find(refOf("CellCluster", "demo")))
 		for _, kind := range []string{"Service", "ConfigMap", "Pod", "PersistentVolumeClaim"} {
 			assert.NotNil(t, find(refOf(kind, "x")), kind)
 		}
-		for _, kind := range []string{"Service", "ConfigMap", "Pod", "PersistentVolumeClaim", "StatefulSet", "Deployment", "HorizontalPodAutoscaler", "PodDisruptionBudget", "NetworkPolicy", "Unknown"} {
+		for _, kind := range []string{
+			"Service", "ConfigMap", "Pod", "PersistentVolumeClaim", "StatefulSet", "Deployment",
+			"HorizontalPodAutoscaler", "PodDisruptionBudget", "NetworkPolicy", "Unknown",
+		} {
 			// An interface that holds a nil pointer would count as an object.
 			assert.True(t, find(refOf(kind, "absent")) == nil, kind)
 		}

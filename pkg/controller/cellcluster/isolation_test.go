@@ -38,8 +38,9 @@ func (s *simulation) addForeignPD(pod string) *pdsim.PD {
 		PeerURL:   func(string) string { return naming.PDMemberURL(0, naming.PDPeerPort) },
 	})
 	_, err := other.AddStore(pdsim.Store{
-		Address: naming.MemberAddress(naming.Store, 0, naming.StoreRaftPort), ClientAddress: naming.MemberAddress(naming.Store, 0, naming.StoreClientPort),
-		Zone: "z", Rack: "r"})
+		Address:       naming.MemberAddress(naming.Store, 0, naming.StoreRaftPort),
+		ClientAddress: naming.MemberAddress(naming.Store, 0, naming.StoreClientPort),
+		Zone:          "z", Rack: "r"})
 	require.NoError(s.t, err)
 	s.farm.Add(other)
 	return other
@@ -62,14 +63,18 @@ func TestForeignPDAtOldAddress(t *testing.T) {
 				for _, call := range other.Calls() {
 					assert.Equal(t, "GET", call.Method, "%v", call)
 				}
-				assert.NotEqual(t, v1alpha1.ReasonPDClusterChanged, s.conditionReason(v1alpha1.ConditionDegraded), "two of three members serve")
+				assert.NotEqual(t, v1alpha1.ReasonPDClusterChanged, s.conditionReason(v1alpha1.ConditionDegraded),
+					"two of three members serve")
 				assert.Equal(t, "demo-pd-1", s.getCluster("demo").Status.PD.Leader)
 			})
 		})
 		t.Run(pod+" has it while the cluster comes to be", func(t *testing.T) {
 			simulate(t, func(s *simulation) {
 				s.createCluster("demo")
-				s.runUntil(time.Minute, "PD has formed", func() bool { e := s.kubernetes.elasticell["demo"]; return e != nil && e.pd != nil })
+				s.runUntil(time.Minute, "PD has formed", func() bool {
+					e := s.kubernetes.elasticell["demo"]
+					return e != nil && e.pd != nil
+				})
 				s.demoPD().StopMember("demo-pd-0")
 				other := s.addForeignPD(pod)
 				s.idleFor(10 * time.Second)
@@ -80,7 +85,9 @@ func TestForeignPDAtOldAddress(t *testing.T) {
 				s.farm.Remove(other) // the pod was replaced and has a new address
 				require.NoError(t, s.demoPD().StartMember("demo-pd-0"))
 				s.farm.Add(s.demoPD())
-				s.runUntil(10*time.Minute, "demo is Ready", func() bool { return s.hasCondition("demo", v1alpha1.ConditionReady) })
+				s.runUntil(10*time.Minute, "demo is Ready", func() bool {
+					return s.hasCondition("demo", v1alpha1.ConditionReady)
+				})
 			})
 		})
 	}
@@ -110,26 +117,33 @@ func TestMissingNamespace(t *testing.T) {
 	api := sim.NewAPI()
 	var back atomic.Bool
 	var refused, others atomic.Int32
-	api.Kube, api.Cells = api.Connect(sim.Link{Intercept: func(r sim.Request, do func() (runtime.Object, error)) (runtime.Object, error) {
-		if r.Namespace == "gone" && !back.Load() {
-			return nil, apierrors.NewForbidden(schema.GroupResource{Resource: r.Resource}, "", errors.New("there is no such role"))
-		}
-		return do()
-	}})
-	ctl, err := newTestController(controller.Options{Kube: api.Kube, Cells: api.Cells, Events: &ct.Events{}, PD: ct.FarmPDFactory(pdsim.NewFarm()),
-		LauncherImage: ct.LauncherImage, Namespaces: []string{ct.Namespace, "gone"}, WatchFailed: func(namespace string) {
+	api.Kube, api.Cells = api.Connect(sim.Link{
+		Intercept: func(r sim.Request, do func() (runtime.Object, error)) (runtime.Object, error) {
+			if r.Namespace == "gone" && !back.Load() {
+				return nil, apierrors.NewForbidden(schema.GroupResource{Resource: r.Resource}, "",
+					errors.New("there is no such role"))
+			}
+			return do()
+		},
+	})
+	ctl, err := newTestController(controller.Options{
+		Kube: api.Kube, Cells: api.Cells, Events: &ct.Events{}, PD: ct.FarmPDFactory(pdsim.NewFarm()),
+		LauncherImage: ct.LauncherImage, Namespaces: []string{ct.Namespace, "gone"},
+		WatchFailed: func(namespace string) {
 			if namespace == "gone" {
 				refused.Add(1)
 			} else {
 				others.Add(1)
 			}
-		}})
+		},
+	})
 	require.NoError(t, err)
 	runController(t, ctl)
 	for _, namespace := range []string{ct.Namespace, "gone"} {
 		cluster := clusterWithoutDefaults("demo")
 		cluster.Namespace = namespace
-		_, err = api.OtherCells.DeepfabricV1alpha1().CellClusters(namespace).Create(t.Context(), cluster, metav1.CreateOptions{})
+		_, err = api.OtherCells.DeepfabricV1alpha1().CellClusters(namespace).Create(t.Context(), cluster,
+			metav1.CreateOptions{})
 		require.NoError(t, err)
 	}
 	made := func(namespace string) func() bool {
@@ -138,13 +152,15 @@ func TestMissingNamespace(t *testing.T) {
 			return err == nil
 		}
 	}
-	require.Eventually(t, made(ct.Namespace), time.Minute, 10*time.Millisecond, "nothing is done in the namespace that is there")
+	require.Eventually(t, made(ct.Namespace), time.Minute, 10*time.Millisecond,
+		"nothing is done in the namespace that is there")
 	assert.True(t, ctl.Informers.Ready())
 	assert.False(t, made("gone")())
 	assert.NotZero(t, refused.Load())
 	assert.Zero(t, others.Load())
 	back.Store(true)
-	assert.Eventually(t, made("gone"), 2*time.Minute, 10*time.Millisecond, "nothing is done in the namespace that has returned")
+	assert.Eventually(t, made("gone"), 2*time.Minute, 10*time.Millisecond,
+		"nothing is done in the namespace that has returned")
 }
 
 // panickingManager panics for one cluster.
@@ -164,7 +180,10 @@ func (f *panickingManager) Problems(*observed.Cluster) manager.Result { return m
 func TestPanicIsIsolated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		api, events := sim.NewAPI(), &ct.Events{}
-		ctl, err := newTestController(controller.Options{Kube: api.Kube, Cells: api.Cells, Events: events, PD: ct.FarmPDFactory(pdsim.NewFarm()), LauncherImage: ct.LauncherImage, Workers: 1})
+		ctl, err := newTestController(controller.Options{
+			Kube: api.Kube, Cells: api.Cells, Events: events, PD: ct.FarmPDFactory(pdsim.NewFarm()),
+			LauncherImage: ct.LauncherImage, Workers: 1,
+		})
 		require.NoError(t, err)
 		fault := &panickingManager{}
 		ctl.managers.all = append([]manager.Manager{fault}, ctl.managers.all...)
@@ -177,7 +196,8 @@ func TestPanicIsIsolated(t *testing.T) {
 		made := func(name string) bool {
 			time.Sleep(2 * time.Minute)
 			synctest.Wait()
-			_, err := api.OtherKube.AppsV1().StatefulSets(ct.Namespace).Get(t.Context(), name+"-pd", metav1.GetOptions{})
+			_, err := api.OtherKube.AppsV1().StatefulSets(ct.Namespace).Get(t.Context(),
+				name+"-pd", metav1.GetOptions{})
 			return err == nil
 		}
 		degraded := func() *metav1.Condition {

@@ -19,7 +19,8 @@ import (
 // objects. It needs no clients. Events among the objects explain why pods are missing. Objects that no cache holds are
 // ignored.
 func ObserveObjects(
-	o controller.Options, object *v1alpha1.CellCluster, objects []runtime.Object, state *pdstate.Snapshot, now time.Time,
+	o controller.Options, object *v1alpha1.CellCluster, objects []runtime.Object, state *pdstate.Snapshot,
+	now time.Time,
 ) (*observed.Cluster, error) {
 	o.Namespaces = nil
 	deps, err := controller.NewDependencies(o)

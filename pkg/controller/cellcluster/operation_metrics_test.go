@@ -38,24 +38,37 @@ func TestRecordOperation(t *testing.T) {
 		err    error
 		want   []string
 	}{
-		"nothing goes on":             {manager.Result{}, nil, []string{"rests"}},
-		"an upgrade":                  {resultWithOperation(manager.RollingUpdate), nil, []string{"RollingUpdate goes, failed false"}},
-		"a step that fails":           {resultWithOperation(manager.RollingUpdate), errors.New("refused"), []string{"RollingUpdate goes, failed true"}},
-		"a conflict is no failure":    {resultWithOperation(manager.RollingUpdate), conflict, []string{"RollingUpdate goes, failed false"}},
-		"a repair":                    {manager.Result{Repairs: true}, nil, []string{"Repairing goes, failed false"}},
-		"pods start between steps":    {resultWithWait("WaitingForPods", "2 of 3"), nil, nil},
-		"something is wrong":          {manager.Result{Problems: []manager.Cause{{Reason: "PodFailing"}}}, nil, nil},
-		"a write of a manager failed": {manager.Result{}, errors.New("refused"), nil},
+		"nothing goes on": {result: manager.Result{}, want: []string{"rests"}},
+		"an upgrade": {
+			result: resultWithOperation(manager.RollingUpdate), want: []string{"RollingUpdate goes, failed false"},
+		},
+		"a step that fails": {
+			result: resultWithOperation(manager.RollingUpdate), err: errors.New("refused"),
+			want: []string{"RollingUpdate goes, failed true"},
+		},
+		"a conflict is no failure": {
+			result: resultWithOperation(manager.RollingUpdate), err: conflict,
+			want: []string{"RollingUpdate goes, failed false"},
+		},
+		"a repair": {
+			result: manager.Result{Repairs: true}, want: []string{"Repairing goes, failed false"},
+		},
+		"pods start between steps":    {result: resultWithWait("WaitingForPods", "2 of 3")},
+		"something is wrong":          {result: manager.Result{Problems: []manager.Cause{{Reason: "PodFailing"}}}},
+		"a write of a manager failed": {result: manager.Result{}, err: errors.New("refused")},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			h := &fakeOperationMetrics{}
 			ctl := &Controller{Dependencies: &controller.Dependencies{Options: controller.Options{Operations: h}}}
-			ctl.recordOperation(types.NamespacedName{Name: "demo"}, ct.NewFakeDependencies().Observe(ct.Cluster("demo"), nil), &test.result, test.err)
+			ctl.recordOperation(types.NamespacedName{Name: "demo"},
+				ct.NewFakeDependencies().Observe(ct.Cluster("demo"), nil), &test.result, test.err)
 			assert.Equal(t, fmt.Sprint(test.want), fmt.Sprint(*h))
 		})
 	}
-	(&Controller{Dependencies: &controller.Dependencies{}}).recordOperation(types.NamespacedName{}, nil, &manager.Result{}, nil) // without metrics
+	// Without metrics.
+	(&Controller{Dependencies: &controller.Dependencies{}}).recordOperation(types.NamespacedName{},
+		nil, &manager.Result{}, nil)
 }
 
 // PD has no news while a new cluster waits for pods, so PD is not polled often.

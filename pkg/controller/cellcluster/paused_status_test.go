@@ -25,7 +25,8 @@ func TestPausedStatus(t *testing.T) {
 	state := ct.PDState(was, ct.Stores(3))
 	written := func(r manager.Result) manager.Result { r.SpecApplied = true; return r }
 	ready := ComputeStatus(ct.Settled(was).Observe(was, state), written(manager.Result{}), was.Status)
-	half := ComputeStatus(ct.Settled(was).Observe(was, state), written(resultWithWait("RollingUpdate", "store 1/3 upgraded")), was.Status)
+	half := ComputeStatus(ct.Settled(was).Observe(was, state),
+		written(resultWithWait("RollingUpdate", "store 1/3 upgraded")), was.Status)
 	require.True(t, meta.IsStatusConditionTrue(ready.Conditions, v1alpha1.ConditionReady))
 	tests := map[string]struct {
 		before v1alpha1.CellClusterStatus
@@ -33,15 +34,44 @@ func TestPausedStatus(t *testing.T) {
 		stand  func(*ct.FakeDependencies)
 		ready  metav1.ConditionStatus
 	}{
-		"nothing else is edited":         {ready, func(*v1alpha1.CellClusterSpec) {}, func(*ct.FakeDependencies) {}, metav1.ConditionTrue},
-		"a new image":                    {ready, func(s *v1alpha1.CellClusterSpec) { s.Store.Image = "new" }, func(*ct.FakeDependencies) {}, metav1.ConditionTrue},
-		"more stores":                    {ready, func(s *v1alpha1.CellClusterSpec) { s.Store.Replicas = 5 }, func(*ct.FakeDependencies) {}, metav1.ConditionTrue},
-		"fewer PDs":                      {ready, func(s *v1alpha1.CellClusterSpec) { s.PD.Replicas = 1 }, func(*ct.FakeDependencies) {}, metav1.ConditionTrue},
-		"more proxies":                   {ready, func(s *v1alpha1.CellClusterSpec) { s.Proxy.Replicas = new(int32(5)) }, func(*ct.FakeDependencies) {}, metav1.ConditionTrue},
-		"a pod fails":                    {ready, func(*v1alpha1.CellClusterSpec) {}, func(f *ct.FakeDependencies) { f.Add(ct.Pod(was, naming.PD, 0, ct.Running)) }, metav1.ConditionFalse},
-		"a StatefulSet is gone":          {ready, func(*v1alpha1.CellClusterSpec) {}, func(f *ct.FakeDependencies) { f.StatefulSets.Remove(f.StatefulSets.Get("ns", "demo-pd")) }, metav1.ConditionTrue},
-		"it was not ready, and is again": {half, func(*v1alpha1.CellClusterSpec) {}, func(*ct.FakeDependencies) {}, metav1.ConditionTrue},
-		"it was not ready, and is not":   {half, func(s *v1alpha1.CellClusterSpec) { s.Store.Replicas = 4 }, func(*ct.FakeDependencies) {}, metav1.ConditionFalse},
+		"nothing else is edited": {
+			before: ready, edit: func(*v1alpha1.CellClusterSpec) {}, stand: func(*ct.FakeDependencies) {},
+			ready: metav1.ConditionTrue,
+		},
+		"a new image": {
+			before: ready, edit: func(s *v1alpha1.CellClusterSpec) { s.Store.Image = "new" },
+			stand: func(*ct.FakeDependencies) {}, ready: metav1.ConditionTrue,
+		},
+		"more stores": {
+			before: ready, edit: func(s *v1alpha1.CellClusterSpec) { s.Store.Replicas = 5 },
+			stand: func(*ct.FakeDependencies) {}, ready: metav1.ConditionTrue,
+		},
+		"fewer PDs": {
+			before: ready, edit: func(s *v1alpha1.CellClusterSpec) { s.PD.Replicas = 1 },
+			stand: func(*ct.FakeDependencies) {}, ready: metav1.ConditionTrue,
+		},
+		"more proxies": {
+			before: ready, edit: func(s *v1alpha1.CellClusterSpec) { s.Proxy.Replicas = new(int32(5)) },
+			stand: func(*ct.FakeDependencies) {}, ready: metav1.ConditionTrue,
+		},
+		"a pod fails": {
+			before: ready, edit: func(*v1alpha1.CellClusterSpec) {},
+			stand: func(f *ct.FakeDependencies) { f.Add(ct.Pod(was, naming.PD, 0, ct.Running)) },
+			ready: metav1.ConditionFalse,
+		},
+		"a StatefulSet is gone": {
+			before: ready, edit: func(*v1alpha1.CellClusterSpec) {},
+			stand: func(f *ct.FakeDependencies) { f.StatefulSets.Remove(f.StatefulSets.Get("ns", "demo-pd")) },
+			ready: metav1.ConditionTrue,
+		},
+		"it was not ready, and is again": {
+			before: half, edit: func(*v1alpha1.CellClusterSpec) {}, stand: func(*ct.FakeDependencies) {},
+			ready: metav1.ConditionTrue,
+		},
+		"it was not ready, and is not": {
+			before: half, edit: func(s *v1alpha1.CellClusterSpec) { s.Store.Replicas = 4 },
+			stand: func(*ct.FakeDependencies) {}, ready: metav1.ConditionFalse,
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -21,21 +21,27 @@ import (
 func TestRecreateClusterAtOnce(t *testing.T) {
 	simulate(t, func(s *simulation) {
 		whole := func(c *v1alpha1.CellCluster) {
-			c.Spec.PersistentVolumeClaimRetentionPolicy = &v1alpha1.ClaimRetentionPolicy{WhenDeleted: v1alpha1.DeleteClaims}
+			c.Spec.PersistentVolumeClaimRetentionPolicy = &v1alpha1.ClaimRetentionPolicy{
+				WhenDeleted: v1alpha1.DeleteClaims,
+			}
 		}
 		s.createSettledCluster("demo", whole)
-		require.NoError(t, s.OtherCells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Delete(t.Context(), "demo", metav1.DeleteOptions{}))
+		require.NoError(t, s.OtherCells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Delete(t.Context(), "demo",
+			metav1.DeleteOptions{}))
 		s.createCluster("demo", whole, func(c *v1alpha1.CellCluster) { c.UID = "the-second" })
 		s.takeWrites()
 		s.runStep(5 * time.Second)
 		c := s.getCluster("demo")
 		assert.False(t, c.Status.Bootstrapped)
 		assert.Empty(t, c.Status.ClusterID)
-		assert.Contains(t, c.Status.Message, "waiting for Kubernetes to delete StatefulSet demo-pd of the previous CellCluster with this name")
+		assert.Contains(t, c.Status.Message,
+			"waiting for Kubernetes to delete StatefulSet demo-pd of the previous CellCluster with this name")
 		s.assertOnlyStatusWrites(5)
 
 		s.collectGarbage()
-		s.runUntil(2*time.Minute, "the second is ready", func() bool { return s.hasCondition("demo", v1alpha1.ConditionReady) })
+		s.runUntil(2*time.Minute, "the second is ready", func() bool {
+			return s.hasCondition("demo", v1alpha1.ConditionReady)
+		})
 		c = s.getCluster("demo")
 		assert.EqualValues(t, "the-second", c.UID)
 		assert.True(t, c.Status.Bootstrapped)
@@ -51,7 +57,8 @@ func (s *simulation) collectGarbage() {
 	all := metav1.ListOptions{}
 	require.NoError(s.t, apps.Deployments(ct.Namespace).Delete(ctx, naming.Workload("demo", naming.Proxy), now))
 	require.NoError(s.t, core.ConfigMaps(ct.Namespace).Delete(ctx, naming.StartConfigMap("demo"), now))
-	require.NoError(s.t, s.OtherKube.NetworkingV1().NetworkPolicies(ct.Namespace).Delete(ctx, naming.NetworkPolicy("demo"), now))
+	require.NoError(s.t,
+		s.OtherKube.NetworkingV1().NetworkPolicies(ct.Namespace).Delete(ctx, naming.NetworkPolicy("demo"), now))
 	services, err := core.Services(ct.Namespace).List(ctx, all)
 	require.NoError(s.t, err)
 	for i := range services.Items {

@@ -55,8 +55,12 @@ func TestRolloutRestart(t *testing.T) {
 				if c != naming.Proxy { // proxies restart within a second here
 					assert.False(t, s.hasCondition("demo", v1alpha1.ConditionReady), "a restart is outstanding")
 				}
-				s.editSpec("demo", func(spec *v1alpha1.CellClusterSpec) { spec.PVReclaimPolicy = corev1.PersistentVolumeReclaimDelete })
-				s.runUntil(10*time.Minute, "all have been restarted", func() bool { return s.hasCondition("demo", v1alpha1.ConditionReady) })
+				s.editSpec("demo", func(spec *v1alpha1.CellClusterSpec) {
+					spec.PVReclaimPolicy = corev1.PersistentVolumeReclaimDelete
+				})
+				s.runUntil(10*time.Minute, "all have been restarted", func() bool {
+					return s.hasCondition("demo", v1alpha1.ConditionReady)
+				})
 				after := s.podUIDs(c)
 				assert.Len(t, after, len(before[c]))
 				for name, uid := range after {

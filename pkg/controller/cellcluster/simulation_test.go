@@ -42,7 +42,10 @@ func simulate(t *testing.T, do func(s *simulation), prepare ...func(s *simulatio
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := &simulation{API: sim.NewAPI(), t: t, farm: pdsim.NewFarm(), events: &ct.Events{}}
-		s.kubernetes = fakeKubernetes{simulation: s, elasticell: map[string]*fakeElasticell{}, badImages: map[string]bool{}, unschedulable: map[string]bool{}}
+		s.kubernetes = fakeKubernetes{
+			simulation: s, elasticell: map[string]*fakeElasticell{}, badImages: map[string]bool{},
+			unschedulable: map[string]bool{},
+		}
 		for _, p := range prepare {
 			p(s)
 		}
@@ -133,7 +136,8 @@ func (s *simulation) runUntil(limit time.Duration, what string, done func() bool
 	for begin := time.Now(); !done(); s.runStep(stepLength(time.Since(begin))) {
 		if time.Since(begin) > limit {
 			status := s.getCluster("demo").Status
-			require.Failf(s.t, "not in time", "%s, after %v; phase %s, message %q, conditions %v", what, limit, status.Phase, status.Message, conditionSummary(&status))
+			require.Failf(s.t, "not in time", "%s, after %v; phase %s, message %q, conditions %v", what,
+				limit, status.Phase, status.Message, conditionSummary(&status))
 		}
 	}
 }
@@ -156,7 +160,8 @@ func clusterWithoutDefaults(name string, modify ...func(*v1alpha1.CellCluster)) 
 func (s *simulation) createCluster(name string, modify ...func(*v1alpha1.CellCluster)) {
 	s.t.Helper()
 	c := clusterWithoutDefaults(name, modify...)
-	_, err := s.OtherCells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Create(s.t.Context(), c, metav1.CreateOptions{})
+	_, err := s.OtherCells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Create(s.t.Context(), c,
+		metav1.CreateOptions{})
 	require.NoError(s.t, err)
 }
 
@@ -164,7 +169,8 @@ func (s *simulation) editSpec(name string, change func(*v1alpha1.CellClusterSpec
 	s.t.Helper()
 	c := s.getCluster(name)
 	change(&c.Spec)
-	_, err := s.OtherCells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Update(s.t.Context(), c, metav1.UpdateOptions{})
+	_, err := s.OtherCells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Update(s.t.Context(), c,
+		metav1.UpdateOptions{})
 	require.NoError(s.t, err)
 }
 

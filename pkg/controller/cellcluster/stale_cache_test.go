@@ -24,7 +24,10 @@ import (
 func TestStaleCaches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		api := sim.NewAPI()
-		ctl, err := newTestController(controller.Options{Kube: api.Kube, Cells: api.Cells, Events: &ct.Events{}, PD: ct.FarmPDFactory(pdsim.NewFarm()), LauncherImage: ct.LauncherImage})
+		ctl, err := newTestController(controller.Options{
+			Kube: api.Kube, Cells: api.Cells, Events: &ct.Events{}, PD: ct.FarmPDFactory(pdsim.NewFarm()),
+			LauncherImage: ct.LauncherImage,
+		})
 		require.NoError(t, err)
 		defer ctl.queue.ShutDown()
 		k := types.NamespacedName{Namespace: ct.Namespace, Name: "demo"}
@@ -40,7 +43,8 @@ func TestStaleCaches(t *testing.T) {
 		assert.Zero(t, again)
 
 		// The informers do not run, so the caches contain only what the test puts into them.
-		cluster, err := api.OtherCells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Create(t.Context(), clusterWithoutDefaults("demo"), metav1.CreateOptions{})
+		cluster, err := api.OtherCells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Create(t.Context(),
+			clusterWithoutDefaults("demo"), metav1.CreateOptions{})
 		require.NoError(t, err)
 		cells := ctl.Informers.Scope("").Cells.Deepfabric().V1alpha1().CellClusters().Informer().GetStore()
 		require.NoError(t, cells.Add(cluster))
@@ -60,7 +64,8 @@ func TestStaleCaches(t *testing.T) {
 		assert.Empty(t, requests)
 
 		// After half a minute the caches are trusted again, and what they lack counts as missing.
-		cluster, err = api.OtherCells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Get(t.Context(), "demo", metav1.GetOptions{})
+		cluster, err = api.OtherCells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Get(t.Context(),
+			"demo", metav1.GetOptions{})
 		require.NoError(t, err)
 		require.NoError(t, cells.Update(cluster))
 		time.Sleep(time.Minute)

@@ -26,7 +26,9 @@ const stallCheckInterval = time.Minute
 // stalledCondition returns whether the cluster needs its user: a problem keeps it from being Ready, and nothing has
 // moved for stallPeriod. The loss of a member that the operator is going to replace needs no user, however long that
 // takes.
-func stalledCondition(c *observed.Cluster, r manager.Result, s *v1alpha1.CellClusterStatus) (metav1.ConditionStatus, manager.Cause) {
+func stalledCondition(
+	c *observed.Cluster, r manager.Result, s *v1alpha1.CellClusterStatus,
+) (metav1.ConditionStatus, manager.Cause) {
 	problem := firstObstacle(r.Problems)
 	if problem == nil || r.WillReplace || c.Object.Spec.Paused || c.Now.Sub(lastProgress(s)) < stallPeriod {
 		return metav1.ConditionFalse, manager.Cause{Reason: v1alpha1.ReasonAsExpected}

@@ -31,14 +31,25 @@ func TestStalled(t *testing.T) {
 		paused bool
 		want   metav1.ConditionStatus
 	}{
-		"not long enough":          {problem, stallPeriod - time.Second, false, metav1.ConditionFalse},
-		"long enough":              {problem, stallPeriod, false, metav1.ConditionTrue},
-		"another step":             {with(func(r *manager.Result) { r.Operation.Step = "Next" }), time.Hour, false, metav1.ConditionFalse},
-		"another operation":        {with(func(r *manager.Result) { r.Operation.Type = "Replacing" }), time.Hour, false, metav1.ConditionFalse},
-		"a lost member":            {with(func(r *manager.Result) { r.WillReplace = true }), time.Hour, false, metav1.ConditionFalse},
-		"the user works on it":     {problem, time.Hour, true, metav1.ConditionFalse},
-		"only waits":               {resultWithOperation(manager.Scaling), time.Hour, false, metav1.ConditionFalse},
-		"a node cannot be drained": {resultWithDrain(), time.Hour, false, metav1.ConditionFalse},
+		"not long enough": {result: problem, after: stallPeriod - time.Second, want: metav1.ConditionFalse},
+		"long enough":     {result: problem, after: stallPeriod, want: metav1.ConditionTrue},
+		"another step": {
+			result: with(func(r *manager.Result) { r.Operation.Step = "Next" }), after: time.Hour,
+			want: metav1.ConditionFalse,
+		},
+		"another operation": {
+			result: with(func(r *manager.Result) { r.Operation.Type = "Replacing" }), after: time.Hour,
+			want: metav1.ConditionFalse,
+		},
+		"a lost member": {
+			result: with(func(r *manager.Result) { r.WillReplace = true }), after: time.Hour,
+			want: metav1.ConditionFalse,
+		},
+		"the user works on it": {result: problem, after: time.Hour, paused: true, want: metav1.ConditionFalse},
+		"only waits": {
+			result: resultWithOperation(manager.Scaling), after: time.Hour, want: metav1.ConditionFalse,
+		},
+		"a node cannot be drained": {result: resultWithDrain(), after: time.Hour, want: metav1.ConditionFalse},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -52,7 +63,9 @@ func TestStalled(t *testing.T) {
 			stalled := meta.FindStatusCondition(after.Conditions, v1alpha1.ConditionStalled)
 			assert.Equal(t, test.want, stalled.Status)
 			if test.want == metav1.ConditionTrue {
-				assert.Equal(t, test.result.Problems[0], manager.Cause{Reason: stalled.Reason, Message: stalled.Message})
+				assert.Equal(t, test.result.Problems[0], manager.Cause{
+					Reason: stalled.Reason, Message: stalled.Message,
+				})
 			}
 		})
 	}
@@ -68,7 +81,9 @@ func TestStalledGeneration(t *testing.T) {
 	cc.Generation = 5
 	c := f.Observe(cc, state)
 	generations := func(s *v1alpha1.CellClusterStatus) [2]int64 {
-		return [2]int64{s.ObservedGeneration, meta.FindStatusCondition(s.Conditions, v1alpha1.ConditionReady).ObservedGeneration}
+		return [2]int64{
+			s.ObservedGeneration, meta.FindStatusCondition(s.Conditions, v1alpha1.ConditionReady).ObservedGeneration,
+		}
 	}
 
 	problem := resultWithProblem("Service demo-pd belongs to somebody else")
@@ -109,10 +124,12 @@ func TestUnansweredRequests(t *testing.T) {
 		result manager.Result
 		want   string
 	}{
-		"nothing else is wrong":   {manager.Result{}, "RequestsUnanswered"},
-		"a node is being drained": {manager.Result{Waits: []manager.Cause{{Reason: "NodeDrain", StaysReady: true}}}, "RequestsUnanswered"},
-		"something is awaited":    {resultWithOperation(manager.Scaling), "WaitingForPods"},
-		"something is known":      {resultWithProblem("x"), "PodFailing"},
+		"nothing else is wrong": {manager.Result{}, "RequestsUnanswered"},
+		"a node is being drained": {
+			manager.Result{Waits: []manager.Cause{{Reason: "NodeDrain", StaysReady: true}}}, "RequestsUnanswered",
+		},
+		"something is awaited": {resultWithOperation(manager.Scaling), "WaitingForPods"},
+		"something is known":   {resultWithProblem("x"), "PodFailing"},
 	} {
 		r := test.result
 		reportUnansweredRequests(&r, c)

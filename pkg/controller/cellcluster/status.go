@@ -28,7 +28,8 @@ import (
 // last answer.
 func ComputeStatus(c *observed.Cluster, r manager.Result, old v1alpha1.CellClusterStatus) v1alpha1.CellClusterStatus {
 	s := *old.DeepCopy()
-	if ready := meta.FindStatusCondition(old.Conditions, v1alpha1.ConditionReady); ready != nil && meta.IsStatusConditionTrue(old.Conditions, v1alpha1.ConditionStalled) {
+	if ready := meta.FindStatusCondition(old.Conditions, v1alpha1.ConditionReady); ready != nil &&
+		meta.IsStatusConditionTrue(old.Conditions, v1alpha1.ConditionStalled) {
 		s.ObservedGeneration = ready.ObservedGeneration // see setConditions
 	}
 	if r.SpecApplied {
@@ -68,7 +69,9 @@ func isDegradedFor(d time.Duration, c *observed.Cluster, s *v1alpha1.CellCluster
 	return x.Status == metav1.ConditionTrue && c.Now.Sub(x.LastTransitionTime.Time) >= d
 }
 
-func componentStatus(c *observed.Cluster, name naming.Component, pods int, ready, updated, want int32) v1alpha1.ComponentStatus {
+func componentStatus(
+	c *observed.Cluster, name naming.Component, pods int, ready, updated, want int32,
+) v1alpha1.ComponentStatus {
 	s := v1alpha1.ComponentStatus{
 		Phase:           v1alpha1.PhaseNormal,
 		Replicas:        int32(pods),
@@ -106,10 +109,11 @@ func largestVolumeSize(s *observed.MemberSet) string {
 
 func pdStatus(c *observed.Cluster, old v1alpha1.PDStatus) v1alpha1.PDStatus {
 	s := v1alpha1.PDStatus{
-		ComponentStatus: componentStatus(c, naming.PD, len(c.PD.Pods()), c.PD.ReadyReplicas(), c.PD.UpdatedReplicas(), c.Object.Spec.PD.Replicas),
-		Storage:         largestVolumeSize(&c.PD),
-		Members:         old.Members,
-		FailureMembers:  failureMembers(c, old.FailureMembers),
+		ComponentStatus: componentStatus(c, naming.PD, len(c.PD.Pods()), c.PD.ReadyReplicas(), c.PD.UpdatedReplicas(),
+			c.Object.Spec.PD.Replicas),
+		Storage:        largestVolumeSize(&c.PD),
+		Members:        old.Members,
+		FailureMembers: failureMembers(c, old.FailureMembers),
 	}
 	if c.IsSuspended() {
 		s.Members = maps.Clone(old.Members)
@@ -132,7 +136,8 @@ func pdStatus(c *observed.Cluster, old v1alpha1.PDStatus) v1alpha1.PDStatus {
 		member := v1alpha1.PDMember{ID: formatHex(m.PD.ID), Health: m.Pod != nil && observed.IsPodReady(m.Pod)}
 		if m.State == observed.Joined {
 			// PD itself reports an address that is valid only inside the pods of the members.
-			member.ClientURL = fmt.Sprintf("http://%s.%s:%d", m.Name, naming.PeerHost(c.Object.Namespace, c.Object.Name, naming.PD), naming.PDClientPort)
+			member.ClientURL = fmt.Sprintf("http://%s.%s:%d", m.Name,
+				naming.PeerHost(c.Object.Namespace, c.Object.Name, naming.PD), naming.PDClientPort)
 		}
 		s.Members[m.Name] = member
 	}
@@ -141,7 +146,8 @@ func pdStatus(c *observed.Cluster, old v1alpha1.PDStatus) v1alpha1.PDStatus {
 
 func storeStatus(c *observed.Cluster, old v1alpha1.StoreStatus) v1alpha1.StoreStatus {
 	s := v1alpha1.StoreStatus{
-		ComponentStatus: componentStatus(c, naming.Store, len(c.Store.Pods()), c.Store.ReadyReplicas(), c.Store.UpdatedReplicas(), c.Object.Spec.Store.Replicas),
+		ComponentStatus: componentStatus(c, naming.Store, len(c.Store.Pods()), c.Store.ReadyReplicas(),
+			c.Store.UpdatedReplicas(), c.Object.Spec.Store.Replicas),
 		Storage:         largestVolumeSize(&c.Store),
 		Stores:          old.Stores,
 		TombstoneStores: old.TombstoneStores,
@@ -231,18 +237,23 @@ func setConditions(c *observed.Cluster, r manager.Result, s *v1alpha1.CellCluste
 	}
 	none := manager.Cause{Reason: v1alpha1.ReasonAsExpected}
 	paused := manager.Cause{Reason: v1alpha1.ReasonPaused, Message: fmt.Sprintf(
-		"spec.paused is true: the operator updates only this status, and does not apply the spec of generation %d", c.Object.Generation)}
+		"spec.paused is true: the operator updates only this status, and does not apply the spec of generation %d",
+		c.Object.Generation)}
 	ready, why := readyCondition(c, r, s)
 	set(v1alpha1.ConditionReady, ready, why)
 	available, why := availableCondition(c, s)
 	set(v1alpha1.ConditionAvailable, available, why)
 	switch {
 	case c.Object.DeletionTimestamp != nil:
-		set(v1alpha1.ConditionProgressing, metav1.ConditionTrue, manager.Cause{Reason: v1alpha1.ReasonDeleting, Message: "the cluster is being deleted; " + claimRetentionMessage(c)})
+		set(v1alpha1.ConditionProgressing, metav1.ConditionTrue, manager.Cause{
+			Reason: v1alpha1.ReasonDeleting, Message: "the cluster is being deleted; " + claimRetentionMessage(c),
+		})
 	case c.Object.Spec.Paused:
 		set(v1alpha1.ConditionProgressing, metav1.ConditionFalse, paused)
 	case r.Operation != nil:
-		set(v1alpha1.ConditionProgressing, metav1.ConditionTrue, manager.Cause{Reason: r.Operation.Type, Message: r.Operation.Message})
+		set(v1alpha1.ConditionProgressing, metav1.ConditionTrue, manager.Cause{
+			Reason: r.Operation.Type, Message: r.Operation.Message,
+		})
 	case len(r.Waits) > 0:
 		set(v1alpha1.ConditionProgressing, metav1.ConditionTrue, r.Waits[0])
 	case c.IsSuspended():
@@ -332,7 +343,9 @@ func wantedReplicas(c *observed.Cluster, s *v1alpha1.CellClusterStatus) (pd, sto
 
 // readyCondition returns whether every member in the spec is ready and has the current spec, and nothing else is
 // awaited.
-func readyCondition(c *observed.Cluster, r manager.Result, s *v1alpha1.CellClusterStatus) (metav1.ConditionStatus, manager.Cause) {
+func readyCondition(
+	c *observed.Cluster, r manager.Result, s *v1alpha1.CellClusterStatus,
+) (metav1.ConditionStatus, manager.Cause) {
 	problem, wait := firstObstacle(r.Problems), firstObstacle(r.Waits)
 	switch {
 	case c.IsSuspended() && problem != nil:
@@ -360,7 +373,8 @@ func readyCondition(c *observed.Cluster, r manager.Result, s *v1alpha1.CellClust
 		}
 		if p.have.ReadyReplicas < p.want || p.have.UpdatedReplicas < p.want {
 			return metav1.ConditionFalse, manager.Cause{Reason: v1alpha1.ReasonMembersNotReady,
-				Message: fmt.Sprintf("%d of %d %s pods are ready, %d run the current spec", p.have.ReadyReplicas, p.want, p.name, p.have.UpdatedReplicas)}
+				Message: fmt.Sprintf("%d of %d %s pods are ready, %d run the current spec",
+					p.have.ReadyReplicas, p.want, p.name, p.have.UpdatedReplicas)}
 		}
 	}
 	switch {
@@ -369,7 +383,9 @@ func readyCondition(c *observed.Cluster, r manager.Result, s *v1alpha1.CellClust
 	case wait != nil:
 		return metav1.ConditionFalse, *wait
 	case !s.Bootstrapped:
-		return metav1.ConditionFalse, manager.Cause{Reason: v1alpha1.ReasonWaitingForBootstrap, Message: "the first store has not created the first cells yet"}
+		return metav1.ConditionFalse, manager.Cause{
+			Reason: v1alpha1.ReasonWaitingForBootstrap, Message: "the first store has not created the first cells yet",
+		}
 	}
 	return metav1.ConditionTrue, manager.Cause{Reason: v1alpha1.ReasonAsExpected, Message: specAdvice(c)}
 }
@@ -380,7 +396,8 @@ func specAdvice(c *observed.Cluster) string {
 	if n%2 != 0 {
 		return ""
 	}
-	return fmt.Sprintf("spec.pd.replicas: %d PDs tolerate the loss of %d, no more than %d would; use an odd number", n, (n-1)/2, n-1)
+	return fmt.Sprintf("spec.pd.replicas: %d PDs tolerate the loss of %d, no more than %d would; use an odd number",
+		n, (n-1)/2, n-1)
 }
 
 // availableCondition returns whether clients' requests are answered. Until the proxies have been probed, it
@@ -390,7 +407,9 @@ func availableCondition(c *observed.Cluster, s *v1alpha1.CellClusterStatus) (met
 		return metav1.ConditionFalse, causeOfSuspension
 	}
 	if !s.Bootstrapped || (s.Proxy.ReadyReplicas == 0 && c.ProxyReplicas() > 0) {
-		return metav1.ConditionFalse, manager.Cause{Reason: v1alpha1.ReasonMembersNotReady, Message: "no proxy is ready"}
+		return metav1.ConditionFalse, manager.Cause{
+			Reason: v1alpha1.ReasonMembersNotReady, Message: "no proxy is ready",
+		}
 	}
 	if c.Serving != nil {
 		if !c.Serving.Serves {
@@ -399,12 +418,17 @@ func availableCondition(c *observed.Cluster, s *v1alpha1.CellClusterStatus) (met
 		return metav1.ConditionTrue, manager.Cause{Reason: v1alpha1.ReasonAsExpected}
 	}
 	if why := c.CheckStoresKnown(); why != nil {
-		return metav1.ConditionUnknown, manager.Cause{Reason: v1alpha1.ReasonPDUnknown, Message: "the state of the stores is unknown: PD has no leader, or its leader has not heard from all stores yet"}
+		return metav1.ConditionUnknown, manager.Cause{
+			Reason: v1alpha1.ReasonPDUnknown,
+			Message: "the state of the stores is unknown: PD has no leader, or its leader has not heard from all " +
+				"stores yet",
+		}
 	}
 	if n, known := countCellsWithoutMajority(c); known {
 		if n > 0 {
 			return metav1.ConditionFalse, manager.Cause{Reason: v1alpha1.ReasonStoreDown,
-				Message: fmt.Sprintf("%d of %d cells have no majority of their replicas on stores that report to PD", n, len(c.PDState.Cells))}
+				Message: fmt.Sprintf("%d of %d cells have no majority of their replicas on stores that report to PD",
+					n, len(c.PDState.Cells))}
 		}
 		return metav1.ConditionTrue, manager.Cause{Reason: v1alpha1.ReasonAsExpected}
 	}
@@ -419,14 +443,17 @@ func availableCondition(c *observed.Cluster, s *v1alpha1.CellClusterStatus) (met
 	}
 	if notReporting := len(c.Stores()) - reporting; notReporting > tolerable || reporting == 0 {
 		return metav1.ConditionFalse, manager.Cause{Reason: v1alpha1.ReasonStoreDown,
-			Message: fmt.Sprintf("%d of %d stores do not report to PD, and cells with %d replicas tolerate the loss of %d", notReporting, len(c.Stores()), replicas, tolerable)}
+			Message: fmt.Sprintf("%d of %d stores do not report to PD, and cells with %d replicas tolerate the "+
+				"loss of %d", notReporting, len(c.Stores()), replicas, tolerable)}
 	}
 	return metav1.ConditionTrue, manager.Cause{Reason: v1alpha1.ReasonAsExpected}
 }
 
 // unansweredRequests describes why requests fail.
 func unansweredRequests(c *observed.Cluster) manager.Cause {
-	return manager.Cause{Reason: v1alpha1.ReasonRequestsUnanswered, Message: "requests are not answered: " + c.Serving.Message}
+	return manager.Cause{
+		Reason: v1alpha1.ReasonRequestsUnanswered, Message: "requests are not answered: " + c.Serving.Message,
+	}
 }
 
 // reportUnansweredRequests reports that clients get no answers although all members look well.

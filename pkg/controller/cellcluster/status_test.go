@@ -12,7 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
@@ -29,20 +28,28 @@ import (
 )
 
 func resultWithWait(reason, message string) manager.Result {
-	return manager.Result{Waits: []manager.Cause{{Reason: reason, Message: message}, {Reason: "Other", Message: "less important"}}}
+	return manager.Result{
+		Waits: []manager.Cause{{Reason: reason, Message: message}, {Reason: "Other", Message: "less important"}},
+	}
 }
 
 func resultWithOperation(kind manager.Kind) manager.Result {
 	r := resultWithWait(v1alpha1.ReasonWaitingForPods, "2 of 3")
-	r.Phase, r.Operation = kind.Phase, &v1alpha1.Operation{Type: kind.Reason, Target: "demo-pd-2", Step: "Restart", Message: "restarting pod demo-pd-2"}
+	r.Phase, r.Operation = kind.Phase, &v1alpha1.Operation{
+		Type: kind.Reason, Target: "demo-pd-2", Step: "Restart", Message: "restarting pod demo-pd-2",
+	}
 	return r
 }
 
 // resultWithDrain returns the result of a cluster that is settled, but for a store that cannot leave its node.
 func resultWithDrain() (r manager.Result) {
-	r.Operation = &v1alpha1.Operation{Type: v1alpha1.ReasonNodeDrain, Target: "demo-store-1", Message: "pod demo-store-1 may be evicted"}
+	r.Operation = &v1alpha1.Operation{
+		Type: v1alpha1.ReasonNodeDrain, Target: "demo-store-1", Message: "pod demo-store-1 may be evicted",
+	}
 	r.AddWork(manager.NodeDrain, "%s", r.Operation.Message)
-	r.Problems = []manager.Cause{{Reason: v1alpha1.ReasonEvictionRefused, Message: "another budget covers the pod", StaysReady: true}}
+	r.Problems = []manager.Cause{{
+		Reason: v1alpha1.ReasonEvictionRefused, Message: "another budget covers the pod", StaysReady: true,
+	}}
 	return r
 }
 
@@ -85,60 +92,125 @@ func TestPhasesAndConditions(t *testing.T) {
 		ready, available, progressing string
 		more                          map[string]string
 	}{
-		"nothing yet": {cluster: fresh, fakes: ct.NewFakeDependencies(), result: resultWithWait("WaitingForPD", "waiting for PD"),
-			phase: "Creating", message: "waiting for PD", ready: "False/MembersNotReady", available: "False/MembersNotReady", progressing: "True/WaitingForPD"},
-		"bootstrapped, no proxies yet": {cluster: old, state: all, result: resultWithWait("WaitingForStores", "proxies wait"),
+		"nothing yet": {
+			cluster: fresh, fakes: ct.NewFakeDependencies(), result: resultWithWait("WaitingForPD", "waiting for PD"),
+			phase: "Creating", message: "waiting for PD", ready: "False/MembersNotReady",
+			available: "False/MembersNotReady", progressing: "True/WaitingForPD",
+		},
+		"bootstrapped, no proxies yet": {
+			cluster: old, state: all, result: resultWithWait("WaitingForStores", "proxies wait"),
 			fakes: without(func(f *ct.FakeDependencies) {
 				f.Deployments.Remove(f.Deployments.Get("ns", "demo-proxy"))
 				f.Pods.Remove(f.Pods.Get("ns", "demo-proxy-7d9f-0"))
 				f.Pods.Remove(f.Pods.Get("ns", "demo-proxy-7d9f-1"))
 			}),
-			phase: "Creating", message: "proxies wait", ready: "False/MembersNotReady", available: "False/MembersNotReady", progressing: "True/WaitingForStores"},
+			phase: "Creating", message: "proxies wait", ready: "False/MembersNotReady",
+			available: "False/MembersNotReady", progressing: "True/WaitingForStores",
+		},
 		"settled": {cluster: old, fakes: ct.Settled(old), state: all,
 			phase: "Normal", ready: "True/AsExpected", available: "True/AsExpected", progressing: "False/Settled"},
-		"a pod is not ready": {cluster: old, fakes: unready(naming.PD), state: all, result: resultWithWait("WaitingForPods", "2 of 3 pd pods are ready"),
-			phase: "Repair", message: "2 of 3 pd pods are ready", ready: "False/MembersNotReady", available: "True/AsExpected", progressing: "True/WaitingForPods"},
-		"something is broken": {cluster: old, fakes: unready(naming.Store), state: all, result: resultWithProblem("pod demo-store-0 crashes"),
-			phase: "Degraded", message: "pod demo-store-0 crashes", ready: "False/MembersNotReady", available: "True/AsExpected", progressing: "True/Scaling",
-			more: map[string]string{"Degraded": "True/PodFailing"}},
-		"all ready and something is wrong": {cluster: old, fakes: ct.Settled(old), state: all, result: resultWithProblem("x"),
-			phase: "Degraded", message: "x", ready: "False/PodFailing", available: "True/AsExpected", progressing: "True/Scaling",
-			more: map[string]string{"Degraded": "True/PodFailing"}},
-		"an upgrade": {cluster: old, fakes: ct.Settled(old), state: all, result: resultWithOperation(manager.RollingUpdate),
-			phase: "Upgrade", message: "restarting pod demo-pd-2", ready: "False/WaitingForPods", available: "True/AsExpected", progressing: "True/RollingUpdate"},
+		"a pod is not ready": {
+			cluster: old, fakes: unready(naming.PD), state: all,
+			result: resultWithWait("WaitingForPods", "2 of 3 pd pods are ready"),
+			phase:  "Repair", message: "2 of 3 pd pods are ready", ready: "False/MembersNotReady",
+			available: "True/AsExpected", progressing: "True/WaitingForPods",
+		},
+		"something is broken": {
+			cluster: old, fakes: unready(naming.Store), state: all,
+			result: resultWithProblem("pod demo-store-0 crashes"),
+			phase:  "Degraded", message: "pod demo-store-0 crashes", ready: "False/MembersNotReady",
+			available: "True/AsExpected", progressing: "True/Scaling",
+			more: map[string]string{"Degraded": "True/PodFailing"},
+		},
+		"all ready and something is wrong": {
+			cluster: old, fakes: ct.Settled(old), state: all, result: resultWithProblem("x"),
+			phase: "Degraded", message: "x", ready: "False/PodFailing", available: "True/AsExpected",
+			progressing: "True/Scaling",
+			more:        map[string]string{"Degraded": "True/PodFailing"},
+		},
+		"an upgrade": {
+			cluster: old, fakes: ct.Settled(old), state: all, result: resultWithOperation(manager.RollingUpdate),
+			phase: "Upgrade", message: "restarting pod demo-pd-2", ready: "False/WaitingForPods",
+			available: "True/AsExpected", progressing: "True/RollingUpdate",
+		},
 		"scaling": {cluster: old, fakes: ct.Settled(old), state: all, result: resultWithOperation(manager.Scaling),
-			phase: "Scale", message: "restarting pod demo-pd-2", ready: "False/WaitingForPods", available: "True/AsExpected", progressing: "True/Scaling"},
+			phase: "Scale", message: "restarting pod demo-pd-2", ready: "False/WaitingForPods",
+			available: "True/AsExpected", progressing: "True/Scaling"},
 		"a drained node": {cluster: old, fakes: ct.Settled(old), state: all, result: resultWithDrain(),
-			phase: "Degraded", message: "another budget covers the pod", ready: "True/AsExpected", available: "True/AsExpected", progressing: "True/NodeDrain",
+			phase: "Degraded", message: "another budget covers the pod", ready: "True/AsExpected",
+			available: "True/AsExpected", progressing: "True/NodeDrain",
 			more: map[string]string{"Degraded": "True/EvictionRefused"}},
-		"a repair": {cluster: old, fakes: ct.Settled(old), state: all, result: resultWithWait("Repairing", "restarting"),
-			phase: "Repair", message: "restarting", ready: "False/Repairing", available: "True/AsExpected", progressing: "True/Repairing"},
-		"paused": {cluster: ct.Cluster("demo", ct.Bootstrapped, ct.Paused, withObservedGeneration), fakes: ct.Settled(old), state: all,
-			phase: "Paused", ready: "True/AsExpected", available: "True/AsExpected", progressing: "False/Paused", more: map[string]string{"Paused": "True/Paused"}},
-		"being deleted": {cluster: ct.Cluster("demo", ct.Bootstrapped, ct.BeingDeleted), fakes: ct.Settled(old), state: nil,
-			phase: "Deleting", ready: "True/AsExpected", available: "Unknown/PDUnknown", progressing: "True/Deleting"},
+		"a repair": {
+			cluster: old, fakes: ct.Settled(old), state: all, result: resultWithWait("Repairing", "restarting"),
+			phase: "Repair", message: "restarting", ready: "False/Repairing", available: "True/AsExpected",
+			progressing: "True/Repairing",
+		},
+		"paused": {
+			cluster: ct.Cluster("demo", ct.Bootstrapped, ct.Paused, withObservedGeneration), fakes: ct.Settled(old),
+			state: all,
+			phase: "Paused", ready: "True/AsExpected", available: "True/AsExpected", progressing: "False/Paused",
+			more: map[string]string{"Paused": "True/Paused"},
+		},
+		"being deleted": {
+			cluster: ct.Cluster("demo", ct.Bootstrapped, ct.BeingDeleted), fakes: ct.Settled(old), state: nil,
+			phase: "Deleting", ready: "True/AsExpected", available: "Unknown/PDUnknown", progressing: "True/Deleting",
+		},
 		"PD is silent": {cluster: old, fakes: ct.Settled(old), state: ct.PDState(old, ct.Stores(3), ct.Unreachable),
 			phase: "Normal", ready: "True/AsExpected", available: "Unknown/PDUnknown", progressing: "False/Settled"},
-		"no proxy is ready": {cluster: old, state: all, phase: "Normal", ready: "False/MembersNotReady", available: "False/MembersNotReady", progressing: "False/Settled",
+		"no proxy is ready": {
+			cluster: old, state: all, phase: "Normal", ready: "False/MembersNotReady",
+			available: "False/MembersNotReady", progressing: "False/Settled",
 			fakes: without(func(f *ct.FakeDependencies) {
-				f.Add(ct.Pod(old, naming.Proxy, 0, ct.Running, withSettledName(naming.Proxy, 0)), ct.Pod(old, naming.Proxy, 1, ct.Running, withSettledName(naming.Proxy, 1)))
-			})},
-		"a pod too many": {cluster: old, fakes: without(func(f *ct.FakeDependencies) { f.Add(ct.Pod(old, naming.Store, 3, ct.Ready)) }), state: all,
-			phase: "Normal", ready: "False/MembersNotReady", available: "True/AsExpected", progressing: "False/Settled"},
-		"a pod too many that is going": {cluster: old, fakes: without(func(f *ct.FakeDependencies) { f.Add(ct.Pod(old, naming.Store, 3, ct.Ready, ct.Terminating)) }), state: all,
-			phase: "Normal", ready: "True/AsExpected", available: "True/AsExpected", progressing: "False/Settled"},
-		"no proxy is wanted": {cluster: ct.Cluster("demo", ct.Bootstrapped, withoutProxies), fakes: ct.Settled(ct.Cluster("demo", ct.Bootstrapped, withoutProxies)), state: all,
-			phase: "Normal", ready: "True/AsExpected", available: "True/AsExpected", progressing: "False/Settled"},
-		"one of three stores is silent": {cluster: old, fakes: ct.Settled(old), state: ct.PDState(old, ct.Stores(3), ct.SetStore(2, ct.NotReporting)),
-			phase: "Normal", ready: "True/AsExpected", available: "True/AsExpected", progressing: "False/Settled"},
-		"two of three stores are silent": {cluster: old, fakes: ct.Settled(old), state: ct.PDState(old, ct.Stores(3), ct.SetStore(2, ct.NotReporting), ct.SetStore(1, ct.NotReporting)),
-			phase: "Normal", ready: "True/AsExpected", available: "False/StoreDown", progressing: "False/Settled"},
-		"the only replica is silent": {cluster: ct.Cluster("demo", ct.Bootstrapped, withOneReplica), fakes: ct.Settled(old), state: ct.PDState(old, ct.Stores(3), ct.SetStore(2, ct.NotReporting), withoutCells),
-			phase: "Normal", ready: "True/AsExpected", available: "False/StoreDown", progressing: "False/Settled"},
-		"one of the two replicas that are left is silent": {cluster: old, fakes: ct.Settled(old), state: ct.PDState(old, ct.Stores(3), ct.SetStore(3, func(s *pdapi.Store) { s.State = pdapi.Tombstone }), ct.SetStore(2, ct.NotReporting), withCellsOn(1, 2)),
-			phase: "Normal", ready: "True/AsExpected", available: "False/StoreDown", progressing: "False/Settled"},
-		"two stores are silent that hold nothing": {cluster: old, fakes: ct.Settled(old), state: ct.PDState(old, ct.Stores(3), ct.SetStore(3, ct.NotReporting), ct.SetStore(2, ct.NotReporting), withCellsOn(1)),
-			phase: "Normal", ready: "True/AsExpected", available: "True/AsExpected", progressing: "False/Settled"},
+				f.Add(ct.Pod(old, naming.Proxy, 0, ct.Running, withSettledName(naming.Proxy, 0)),
+					ct.Pod(old, naming.Proxy, 1, ct.Running, withSettledName(naming.Proxy, 1)))
+			}),
+		},
+		"a pod too many": {
+			cluster: old,
+			fakes:   without(func(f *ct.FakeDependencies) { f.Add(ct.Pod(old, naming.Store, 3, ct.Ready)) }),
+			state:   all,
+			phase:   "Normal", ready: "False/MembersNotReady", available: "True/AsExpected",
+			progressing: "False/Settled",
+		},
+		"a pod too many that is going": {
+			cluster: old,
+			fakes: without(func(f *ct.FakeDependencies) {
+				f.Add(ct.Pod(old, naming.Store, 3, ct.Ready, ct.Terminating))
+			}),
+			state: all,
+			phase: "Normal", ready: "True/AsExpected", available: "True/AsExpected", progressing: "False/Settled",
+		},
+		"no proxy is wanted": {
+			cluster: ct.Cluster("demo", ct.Bootstrapped, withoutProxies),
+			fakes:   ct.Settled(ct.Cluster("demo", ct.Bootstrapped, withoutProxies)), state: all,
+			phase: "Normal", ready: "True/AsExpected", available: "True/AsExpected", progressing: "False/Settled",
+		},
+		"one of three stores is silent": {
+			cluster: old, fakes: ct.Settled(old), state: ct.PDState(old, ct.Stores(3), ct.SetStore(2, ct.NotReporting)),
+			phase: "Normal", ready: "True/AsExpected", available: "True/AsExpected", progressing: "False/Settled",
+		},
+		"two of three stores are silent": {
+			cluster: old, fakes: ct.Settled(old),
+			state: ct.PDState(old, ct.Stores(3), ct.SetStore(2, ct.NotReporting), ct.SetStore(1, ct.NotReporting)),
+			phase: "Normal", ready: "True/AsExpected", available: "False/StoreDown", progressing: "False/Settled",
+		},
+		"the only replica is silent": {
+			cluster: ct.Cluster("demo", ct.Bootstrapped, withOneReplica), fakes: ct.Settled(old),
+			state: ct.PDState(old, ct.Stores(3), ct.SetStore(2, ct.NotReporting), withoutCells),
+			phase: "Normal", ready: "True/AsExpected", available: "False/StoreDown", progressing: "False/Settled",
+		},
+		"one of the two replicas that are left is silent": {
+			cluster: old, fakes: ct.Settled(old),
+			state: ct.PDState(old, ct.Stores(3), ct.SetStore(3, func(s *pdapi.Store) { s.State = pdapi.Tombstone }),
+				ct.SetStore(2, ct.NotReporting), withCellsOn(1, 2)),
+			phase: "Normal", ready: "True/AsExpected", available: "False/StoreDown", progressing: "False/Settled",
+		},
+		"two stores are silent that hold nothing": {
+			cluster: old, fakes: ct.Settled(old),
+			state: ct.PDState(old, ct.Stores(3), ct.SetStore(3, ct.NotReporting),
+				ct.SetStore(2, ct.NotReporting), withCellsOn(1)),
+			phase: "Normal", ready: "True/AsExpected", available: "True/AsExpected", progressing: "False/Settled",
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -172,76 +244,6 @@ func withoutProxies(c *v1alpha1.CellCluster) { c.Spec.Proxy.Replicas = new(int32
 
 func withOneReplica(c *v1alpha1.CellCluster) { c.Spec.PD.Config.MaxReplicas = new(int32(1)) }
 
-// withSettledName gives a pod its name from Settled.
-func withSettledName(component naming.Component, ordinal int) ct.PodModifier {
-	if component == naming.Proxy {
-		return ct.Named([]string{"demo-proxy-7d9f-0", "demo-proxy-7d9f-1"}[ordinal])
-	}
-	return ct.Named(naming.Pod("demo", component, int32(ordinal)))
-}
-
-func TestComponentStatus(t *testing.T) {
-	c := ct.Cluster("demo", ct.Bootstrapped)
-	f := ct.Settled(c)
-	f.Add(ct.Pod(c, naming.PD, 1, ct.Ready, ct.Outdated), ct.Pod(c, naming.Store, 2, ct.Running))
-	s := ComputeStatus(f.Observe(c, ct.PDState(c, ct.Stores(4), ct.SetStore(4, ct.InState(pdapi.Tombstone)), ct.SetStore(2, ct.InState(pdapi.Down)))), manager.Result{}, c.Status)
-
-	assert.Equal(t, v1alpha1.ComponentStatus{Phase: "Upgrade", Replicas: 3, ReadyReplicas: 3, UpdatedReplicas: 2, Summary: "3/3", Selector: selectorOf(naming.PD)}, s.PD.ComponentStatus)
-	assert.Equal(t, "demo-pd-0", s.PD.Leader)
-	assert.Equal(t, map[string]v1alpha1.PDMember{
-		"demo-pd-0": {ID: "a0", ClientURL: "http://demo-pd-0.demo-pd-peer.ns.svc:2379", Health: true},
-		"demo-pd-1": {ID: "a1", ClientURL: "http://demo-pd-1.demo-pd-peer.ns.svc:2379", Health: true},
-		"demo-pd-2": {ID: "a2", ClientURL: "http://demo-pd-2.demo-pd-peer.ns.svc:2379", Health: true},
-	}, s.PD.Members)
-	assert.Equal(t, "1Gi", s.PD.Storage)
-
-	assert.Equal(t, v1alpha1.ComponentStatus{Phase: "Normal", Replicas: 3, ReadyReplicas: 2, UpdatedReplicas: 3, Summary: "2/3", Selector: selectorOf(naming.Store)}, s.Store.ComponentStatus)
-	assert.Len(t, s.Store.Stores, 3)
-	assert.Equal(t, v1alpha1.Store{PodName: "demo-store-1", Address: "127.1.0.1:10800", State: "Down", Zone: "zone-1", Rack: "node-1"}, s.Store.Stores["2"])
-	assert.Equal(t, v1alpha1.StoreTombstone, s.Store.TombstoneStores["4"].State)
-	assert.Equal(t, "2/2", s.Proxy.Summary)
-
-	c.Spec.Store.Replicas = 5
-	s = ComputeStatus(f.Observe(c, nil), manager.Result{}, c.Status)
-	assert.EqualValues(t, "Scale", s.Store.Phase)
-	assert.Equal(t, "2/5", s.Store.Summary)
-}
-
-func selectorOf(c naming.Component) string {
-	return labels.SelectorFromSet(naming.SelectorLabels("demo", c)).String()
-}
-
-// The status keeps what must never be lost, and PD's last answer.
-func TestStatusKeepsKnownFacts(t *testing.T) {
-	c := ct.Cluster("demo")
-	f := ct.Settled(c)
-	first := ComputeStatus(f.Observe(c, ct.PDState(c, ct.Stores(3))), manager.Result{}, v1alpha1.CellClusterStatus{})
-	assert.True(t, first.Bootstrapped)
-	assert.Equal(t, ct.ClusterID, first.ClusterID)
-
-	for name, state := range map[string]*pdstate.Snapshot{
-		"PD says otherwise": ct.PDState(c), "PD is silent": ct.PDState(c, ct.Stores(3), ct.Unreachable), "nothing is known": nil,
-	} {
-		s := ComputeStatus(f.Observe(c, state), manager.Result{}, first)
-		assert.True(t, s.Bootstrapped, name)
-		assert.Equal(t, ct.ClusterID, s.ClusterID, name)
-	}
-	silent := ComputeStatus(f.Observe(c, ct.PDState(c, ct.Unreachable)), manager.Result{}, first)
-	assert.Equal(t, first.PD.Members, silent.PD.Members)
-	assert.Equal(t, first.Store.Stores, silent.Store.Stores)
-	assert.Empty(t, silent.PD.Leader, "who led once need not lead now")
-
-	other := ct.PDState(c, ct.Stores(3))
-	for i := range other.Members {
-		other.Members[i].ClusterID = 0xdead
-	}
-	assert.Equal(t, ct.ClusterID, ComputeStatus(f.Observe(c, other), manager.Result{}, first).ClusterID, "another PD's id does not replace it")
-
-	none := ComputeStatus(ct.NewFakeDependencies().Observe(c, ct.PDState(c)), manager.Result{}, v1alpha1.CellClusterStatus{})
-	assert.False(t, none.Bootstrapped)
-	assert.Empty(t, none.ClusterID, "before the bootstrap an id stands for no data")
-}
-
 func TestConditionTransitionTimes(t *testing.T) {
 	cc := ct.Cluster("demo", ct.Bootstrapped)
 	c := ct.Settled(cc).Observe(cc, ct.PDState(cc, ct.Stores(3)))
@@ -249,7 +251,9 @@ func TestConditionTransitionTimes(t *testing.T) {
 	later := *c
 	later.Now = ct.Now().Add(10 * time.Second)
 	second := ComputeStatus(&later, resultWithWait("Repairing", "x"), first)
-	for kind, changed := range map[string]bool{"Ready": true, "Available": false, "Progressing": true, "Degraded": false, "Paused": false} {
+	for kind, changed := range map[string]bool{
+		"Ready": true, "Available": false, "Progressing": true, "Degraded": false, "Paused": false,
+	} {
 		condition := meta.FindStatusCondition(second.Conditions, kind)
 		if changed {
 			assert.Equal(t, ct.Now().Add(10*time.Second), condition.LastTransitionTime.UTC(), kind)
@@ -261,18 +265,25 @@ func TestConditionTransitionTimes(t *testing.T) {
 	third := ComputeStatus(&later, resultWithWait("Repairing", "y"), second)
 	progressing := meta.FindStatusCondition(third.Conditions, "Progressing")
 	assert.Equal(t, "y", progressing.Message)
-	assert.Equal(t, ct.Now().Add(10*time.Second), progressing.LastTransitionTime.UTC(), "another message is no transition")
+	assert.Equal(t, ct.Now().Add(10*time.Second), progressing.LastTransitionTime.UTC(),
+		"another message is no transition")
 	fourth := ComputeStatus(&later, resultWithWait("WaitingForPods", "z"), third)
-	for kind, since := range map[string]time.Duration{"Progressing": 20 * time.Second, "Ready": 10 * time.Second, "Available": 0} {
+	for kind, since := range map[string]time.Duration{
+		"Progressing": 20 * time.Second, "Ready": 10 * time.Second, "Available": 0,
+	} {
 		condition := meta.FindStatusCondition(fourth.Conditions, kind)
-		assert.Equal(t, ct.Now().Add(since), condition.LastTransitionTime.UTC(), "%s: by its reason Progressing tells since when something is awaited", kind)
+		assert.Equal(t, ct.Now().Add(since), condition.LastTransitionTime.UTC(),
+			"%s: by its reason Progressing tells since when something is awaited", kind)
 	}
 	require.Len(t, third.Conditions, 7)
 }
 
 // An even number of PDs is unwise but allowed: the cluster is Ready, and the status contains advice.
 func TestEvenPDsAreAllowed(t *testing.T) {
-	for n, want := range map[int32]string{3: "", 4: "4 PDs tolerate the loss of 1, no more than 3 would", 2: "2 PDs tolerate the loss of 0, no more than 1 would"} {
+	for n, want := range map[int32]string{
+		3: "", 4: "4 PDs tolerate the loss of 1, no more than 3 would",
+		2: "2 PDs tolerate the loss of 0, no more than 1 would",
+	} {
 		c := ct.Cluster("demo", ct.Bootstrapped, func(c *v1alpha1.CellCluster) { c.Spec.PD.Replicas = n })
 		s := ComputeStatus(ct.Settled(c).Observe(c, ct.PDState(c, ct.Stores(3))), manager.Result{}, c.Status)
 		ready := meta.FindStatusCondition(s.Conditions, v1alpha1.ConditionReady)
@@ -311,21 +322,40 @@ func TestStatusIsStable(t *testing.T) {
 		fakes   *ct.FakeDependencies
 		state   *pdstate.Snapshot
 	}{
-		"nothing":                      {ct.Cluster("demo"), ct.NewFakeDependencies(), nil},
-		"settled":                      {old, ct.Settled(old), ct.PDState(old, ct.Stores(3))},
-		"PD never answered":            {old, ct.Settled(old), nil},
-		"PD is away":                   {old, ct.Settled(old), ct.PDState(old, ct.Stores(3), ct.Unreachable)},
-		"PD's answer is old":           {old, ct.Settled(old), ct.PDState(old, ct.Stores(3), ct.Stale)},
-		"PD's leader is newly elected": {old, ct.Settled(old), ct.PDState(old, ct.Stores(3), ct.NewlyElectedLeader)},
-		"a store is silent":            {old, ct.Settled(old), ct.PDState(old, ct.Stores(3), ct.SetStore(1, ct.NotReporting))},
-		"a new one, PD leads":          {ct.Cluster("demo"), ct.Settled(ct.Cluster("demo")), ct.PDState(old)},
-		"troubled pods": {old, func() *ct.FakeDependencies {
-			f := ct.Settled(old)
-			f.Add(ct.Pod(old, naming.PD, 0, ct.Crashing(1, "x")), ct.Pod(old, naming.Store, 1, ct.Unschedulable("no")), ct.Pod(old, naming.Store, 2))
-			return f
-		}(), ct.PDState(old, ct.Stores(3))},
-		"an upgrade":            {old, func() *ct.FakeDependencies { f := ct.Settled(old); outdated(f); return f }(), ct.PDState(old, ct.Stores(3))},
-		"an upgrade that waits": {old, func() *ct.FakeDependencies { f := ct.Settled(old); outdated(f); return f }(), ct.PDState(old, ct.Stores(3), ct.SetStore(1, ct.NotReporting))},
+		"nothing":           {cluster: ct.Cluster("demo"), fakes: ct.NewFakeDependencies()},
+		"settled":           {cluster: old, fakes: ct.Settled(old), state: ct.PDState(old, ct.Stores(3))},
+		"PD never answered": {cluster: old, fakes: ct.Settled(old)},
+		"PD is away": {
+			cluster: old, fakes: ct.Settled(old), state: ct.PDState(old, ct.Stores(3), ct.Unreachable),
+		},
+		"PD's answer is old": {cluster: old, fakes: ct.Settled(old), state: ct.PDState(old, ct.Stores(3), ct.Stale)},
+		"PD's leader is newly elected": {
+			cluster: old, fakes: ct.Settled(old), state: ct.PDState(old, ct.Stores(3), ct.NewlyElectedLeader),
+		},
+		"a store is silent": {
+			cluster: old, fakes: ct.Settled(old), state: ct.PDState(old, ct.Stores(3), ct.SetStore(1, ct.NotReporting)),
+		},
+		"a new one, PD leads": {
+			cluster: ct.Cluster("demo"), fakes: ct.Settled(ct.Cluster("demo")), state: ct.PDState(old),
+		},
+		"troubled pods": {
+			cluster: old,
+			fakes: func() *ct.FakeDependencies {
+				f := ct.Settled(old)
+				f.Add(ct.Pod(old, naming.PD, 0, ct.Crashing(1, "x")),
+					ct.Pod(old, naming.Store, 1, ct.Unschedulable("no")), ct.Pod(old, naming.Store, 2))
+				return f
+			}(),
+			state: ct.PDState(old, ct.Stores(3)),
+		},
+		"an upgrade": {
+			cluster: old, fakes: func() *ct.FakeDependencies { f := ct.Settled(old); outdated(f); return f }(),
+			state: ct.PDState(old, ct.Stores(3)),
+		},
+		"an upgrade that waits": {
+			cluster: old, fakes: func() *ct.FakeDependencies { f := ct.Settled(old); outdated(f); return f }(),
+			state: ct.PDState(old, ct.Stores(3), ct.SetStore(1, ct.NotReporting)),
+		},
 	}
 	for name, w := range worlds {
 		t.Run(name, func(t *testing.T) {
@@ -364,7 +394,10 @@ func newIdleController(t *testing.T) *Controller {
 	refuse := func(clienttesting.Action) (bool, runtime.Object, error) { return true, nil, errors.New("refused") }
 	api.Kube.PrependReactor("*", "*", refuse)
 	api.Cells.PrependReactor("*", "*", refuse)
-	ctl, err := newTestController(controller.Options{Kube: api.Kube, Cells: api.Cells, Events: &ct.Events{}, PD: ct.FarmPDFactory(pdsim.NewFarm()), LauncherImage: ct.LauncherImage, ClusterResources: true})
+	ctl, err := newTestController(controller.Options{
+		Kube: api.Kube, Cells: api.Cells, Events: &ct.Events{}, PD: ct.FarmPDFactory(pdsim.NewFarm()),
+		LauncherImage: ct.LauncherImage, ClusterResources: true,
+	})
 	require.NoError(t, err)
 	t.Cleanup(ctl.queue.ShutDown)
 	return ctl

@@ -43,9 +43,11 @@ func newStatusWriter(w control.CellClusterControl, now func() time.Time) *status
 	return &statusWriter{control: w, now: now, last: map[types.NamespacedName]time.Time{}}
 }
 
-// write computes the status of an observed cluster and writes it if it differs from the object's. It returns how long to
-// wait before the next call if it is too early to write, or if time alone may change the status; otherwise 0.
-func (w *statusWriter) write(ctx context.Context, c *observed.Cluster, r manager.Result, object *v1alpha1.CellCluster) (time.Duration, error) {
+// write computes the status of an observed cluster and writes it if it differs from the object's. It returns how long
+// to wait before the next call if it is too early to write, or if time alone may change the status; otherwise 0.
+func (w *statusWriter) write(
+	ctx context.Context, c *observed.Cluster, r manager.Result, object *v1alpha1.CellCluster,
+) (time.Duration, error) {
 	want := ComputeStatus(c, r, object.Status)
 	next := time.Duration(0)
 	if meta.IsStatusConditionTrue(want.Conditions, v1alpha1.ConditionDegraded) {
@@ -98,8 +100,10 @@ func (w *statusWriter) forget(k types.NamespacedName) {
 // isUrgent reports whether a status has changed in something that the operator must remember or that users
 // wait for.
 func isUrgent(want, have *v1alpha1.CellClusterStatus) bool {
-	return want.Bootstrapped != have.Bootstrapped || want.ClusterID != have.ClusterID || want.FinishedApproval != have.FinishedApproval ||
-		meta.IsStatusConditionTrue(want.Conditions, v1alpha1.ConditionReady) != meta.IsStatusConditionTrue(have.Conditions, v1alpha1.ConditionReady)
+	return want.Bootstrapped != have.Bootstrapped || want.ClusterID != have.ClusterID ||
+		want.FinishedApproval != have.FinishedApproval ||
+		meta.IsStatusConditionTrue(want.Conditions,
+			v1alpha1.ConditionReady) != meta.IsStatusConditionTrue(have.Conditions, v1alpha1.ConditionReady)
 }
 
 // toleratedFailures is how many syncs in a row may fail before the status says so. A single failure is almost

@@ -36,7 +36,10 @@ type statusFixture struct {
 func newStatusFixture(c *v1alpha1.CellCluster) *statusFixture {
 	clock := clocktesting.NewFakePassiveClock(ct.Now())
 	clusters := &controltest.FakeCellClusterControl{}
-	return &statusFixture{statusWriter: newStatusWriter(clusters, clock.Now), FakeDependencies: ct.Settled(c), clusters: clusters, clock: clock, object: c}
+	return &statusFixture{
+		statusWriter: newStatusWriter(clusters, clock.Now), FakeDependencies: ct.Settled(c), clusters: clusters,
+		clock: clock, object: c,
+	}
 }
 
 // write writes the status of a cluster with one wait, and updates the cached object.
@@ -170,11 +173,14 @@ func TestReportFailure(t *testing.T) {
 		failures int
 		want     []manager.Cause
 	}{
-		"no failure":        {manager.Result{}, nil, 9, nil},
-		"the first":         {manager.Result{}, failure, 0, nil},
-		"again and again":   {manager.Result{}, failure, toleratedFailures, []manager.Cause{{Reason: v1alpha1.ReasonWriteFailed, Message: "apply Service demo-pd: forbidden"}}},
-		"a conflict":        {manager.Result{}, conflict, 9, nil},
-		"explained already": {explained, failure, 9, explained.Problems},
+		"no failure": {result: manager.Result{}, failures: 9},
+		"the first":  {result: manager.Result{}, err: failure},
+		"again and again": {
+			result: manager.Result{}, err: failure, failures: toleratedFailures,
+			want: []manager.Cause{{Reason: v1alpha1.ReasonWriteFailed, Message: "apply Service demo-pd: forbidden"}},
+		},
+		"a conflict":        {result: manager.Result{}, err: conflict, failures: 9},
+		"explained already": {result: explained, err: failure, failures: 9, want: explained.Problems},
 	}
 	for name, test := range tests {
 		r := test.result

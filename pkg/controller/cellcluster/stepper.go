@@ -15,7 +15,8 @@ import (
 )
 
 // Stepper runs the syncs of a Controller in the caller's goroutine, for a simulation that has a time of its own. It
-// watches nothing: the caller passes each change of an object to Show or Hide. Apart from that, it is the operator as it is.
+// watches nothing: the caller passes each change of an object to Show or Hide. Apart from that, it is the operator as
+// it is.
 type Stepper struct {
 	*controller.Informers
 	controller *Controller

@@ -24,7 +24,8 @@ func setSuspend(on bool) func(*v1alpha1.CellClusterSpec) {
 }
 
 func (s *simulation) isSuspended() bool {
-	return s.getCluster("demo").Status.Phase == v1alpha1.PhaseSuspended && s.hasCondition("demo", v1alpha1.ConditionReady)
+	return s.getCluster("demo").Status.Phase == v1alpha1.PhaseSuspended &&
+		s.hasCondition("demo", v1alpha1.ConditionReady)
 }
 
 // A suspended cluster has no pods, counts as done, and costs nothing. Days later, the same members start again.
@@ -42,14 +43,19 @@ func TestSuspendedCluster(t *testing.T) {
 				writes = append(writes, w)
 			}
 		}
-		assert.Equal(t, []string{"patch deployments demo-proxy", "patch statefulsets demo-pd", "patch statefulsets demo-store"}, writes)
+		assert.Equal(t,
+			[]string{"patch deployments demo-proxy", "patch statefulsets demo-pd", "patch statefulsets demo-store"},
+			writes)
 		status := s.getCluster("demo").Status
 		assert.Equal(t, s.getCluster("demo").Generation, status.ObservedGeneration)
 		assert.Equal(t, map[string]string{
-			"Ready": "True/Suspended", "Available": "False/Suspended", "Progressing": "False/Suspended", "Spread": "Unknown/Suspended",
+			"Ready": "True/Suspended", "Available": "False/Suspended", "Progressing": "False/Suspended",
+			"Spread":   "Unknown/Suspended",
 			"Degraded": "False/AsExpected", "Stalled": "False/AsExpected", "Paused": "False/AsExpected",
 		}, conditionSummary(&status))
-		assert.Equal(t, []string{"0/0", "0/0", "0/0"}, []string{status.PD.Summary, status.Store.Summary, status.Proxy.Summary})
+		assert.Equal(t, []string{"0/0", "0/0", "0/0"}, []string{
+			status.PD.Summary, status.Store.Summary, status.Proxy.Summary,
+		})
 		assert.Len(t, status.Store.Stores, 3)
 		assert.False(t, status.PD.Members["demo-pd-0"].Health)
 
@@ -69,14 +75,22 @@ func TestSuspendedCluster(t *testing.T) {
 		assert.Zero(t, pd.CallCount())
 
 		s.editSpec("demo", func(c *v1alpha1.CellClusterSpec) { c.Store.Image = "store:2" })
-		s.runUntil(time.Minute, "the edit is seen", func() bool { return s.getCluster("demo").Status.ObservedGeneration == s.getCluster("demo").Generation })
+		s.runUntil(time.Minute, "the edit is seen", func() bool {
+			return s.getCluster("demo").Status.ObservedGeneration == s.getCluster("demo").Generation
+		})
 		assert.True(t, s.isSuspended())
 		s.editSpec("demo", setSuspend(false))
-		s.runUntil(time.Minute, "the cluster wakes up", func() bool { return s.getCluster("demo").Status.Phase == v1alpha1.PhaseWaking })
-		s.runUntil(2*time.Minute, "demo is Ready", func() bool { return s.hasCondition("demo", v1alpha1.ConditionReady) && !s.isSuspended() })
+		s.runUntil(time.Minute, "the cluster wakes up", func() bool {
+			return s.getCluster("demo").Status.Phase == v1alpha1.PhaseWaking
+		})
+		s.runUntil(2*time.Minute, "demo is Ready", func() bool {
+			return s.hasCondition("demo", v1alpha1.ConditionReady) && !s.isSuspended()
+		})
 		assert.Len(t, s.kubernetes.elasticell["demo"].stores, stores)
 		status = s.getCluster("demo").Status
-		assert.Equal(t, []string{"3/3", "3/3", "2/2"}, []string{status.PD.Summary, status.Store.Summary, status.Proxy.Summary})
+		assert.Equal(t, []string{"3/3", "3/3", "2/2"}, []string{
+			status.PD.Summary, status.Store.Summary, status.Proxy.Summary,
+		})
 		for _, w := range s.takeWrites() {
 			assert.NotContains(t, w, "delete", "no pod restarts for the new image")
 		}
@@ -105,7 +119,9 @@ func TestPausedSuspension(t *testing.T) {
 		s.runFor(10 * time.Second)
 		assert.Empty(t, s.kubernetes.listPods(nil, nil))
 		s.editSpec("demo", func(c *v1alpha1.CellClusterSpec) { c.Paused = false })
-		s.runUntil(time.Minute, "demo is Ready", func() bool { return s.getCluster("demo").Status.Phase == v1alpha1.PhaseNormal })
+		s.runUntil(time.Minute, "demo is Ready", func() bool {
+			return s.getCluster("demo").Status.Phase == v1alpha1.PhaseNormal
+		})
 	})
 }
 
@@ -118,19 +134,22 @@ func TestSuspendedFromTheStart(t *testing.T) {
 			assert.Equal(t, "update cellclusters/status demo", w)
 		}
 		s.editSpec("demo", setSuspend(false))
-		s.runUntil(time.Minute, "demo is Ready", func() bool { return s.getCluster("demo").Status.Phase == v1alpha1.PhaseNormal })
+		s.runUntil(time.Minute, "demo is Ready", func() bool {
+			return s.getCluster("demo").Status.Phase == v1alpha1.PhaseNormal
+		})
 
 		s.editSpec("demo", setSuspend(true))
 		s.runUntil(time.Minute, "the cluster is suspended", s.isSuspended)
-		require.NoError(t, s.OtherCells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Delete(t.Context(), "demo", metav1.DeleteOptions{}))
+		require.NoError(t, s.OtherCells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Delete(t.Context(), "demo",
+			metav1.DeleteOptions{}))
 		s.takeWrites()
 		s.runFor(10 * time.Second)
 		assert.Empty(t, s.takeWrites())
 	})
 }
 
-// A cluster that is recreated while it is suspended shows the size of its old volumes. The protection from deletion in the
-// operator's chart goes by that.
+// A cluster that is recreated while it is suspended shows the size of its old volumes. The protection from deletion in
+// the operator's chart goes by that.
 func TestSuspendedOverOldVolumes(t *testing.T) {
 	c := ct.Cluster("demo", func(c *v1alpha1.CellCluster) { c.Spec.Suspend = true })
 	f := ct.NewFakeDependencies(ct.Claim(c, naming.Store, 0))
@@ -145,8 +164,11 @@ func TestSuspendedClusterLosesVolume(t *testing.T) {
 		s.createSettledCluster("demo")
 		s.editSpec("demo", setSuspend(true))
 		s.runUntil(time.Minute, "the cluster is suspended", s.isSuspended)
-		require.NoError(t, s.OtherKube.CoreV1().PersistentVolumeClaims(ct.Namespace).Delete(t.Context(), "data-demo-store-1", metav1.DeleteOptions{}))
-		s.runUntil(time.Minute, "the loss is reported", func() bool { return s.hasCondition("demo", v1alpha1.ConditionDegraded) })
+		require.NoError(t, s.OtherKube.CoreV1().PersistentVolumeClaims(ct.Namespace).Delete(t.Context(),
+			"data-demo-store-1", metav1.DeleteOptions{}))
+		s.runUntil(time.Minute, "the loss is reported", func() bool {
+			return s.hasCondition("demo", v1alpha1.ConditionDegraded)
+		})
 		status := s.getCluster("demo").Status
 		assert.Contains(t, status.Message, "volume claim data-demo-store-1 is gone")
 		assert.Equal(t, "False/WaitingForVolume", conditionSummary(&status)["Ready"])

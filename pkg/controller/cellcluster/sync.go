@@ -111,7 +111,8 @@ func (ctl *Controller) sync(ctx context.Context, k types.NamespacedName) (manage
 	}
 	failed := errors.Join(errs...)
 	if apierrors.HasStatusCause(failed, corev1.NamespaceTerminatingCause) {
-		return manager.Result{}, nil // nothing can be created in a terminating namespace, and its objects are being deleted
+		// Nothing can be created in a terminating namespace, and its objects are being deleted.
+		return manager.Result{}, nil
 	}
 	if !suspended && c.IsBootstrapped() && c.PDState == nil && len(c.PDEndpoints()) > 0 {
 		// This operator has just started. Keep the last status until PD has been asked.
@@ -132,7 +133,9 @@ func reportStaleOwner(r *manager.Result, object string) {
 }
 
 // syncManagers lets each manager decide and act, and reports what they hold back. If one fails, the others still run.
-func syncManagers(ctx context.Context, c *observed.Cluster, result *manager.Result, managers ...manager.Manager) []error {
+func syncManagers(
+	ctx context.Context, c *observed.Cluster, result *manager.Result, managers ...manager.Manager,
+) []error {
 	var errs []error
 	for _, m := range managers {
 		r, err := m.Sync(ctx, c)
@@ -143,8 +146,8 @@ func syncManagers(ctx context.Context, c *observed.Cluster, result *manager.Resu
 	return errs
 }
 
-// standsStill reports whether the operator leaves a cluster alone for now, and adds the reason and all other problems to
-// the result.
+// standsStill reports whether the operator leaves a cluster alone for now, and adds the reason and all other problems
+// to the result.
 func standsStill(c *observed.Cluster, managers []manager.Manager, r *manager.Result) bool {
 	switch {
 	case c.Object.Spec.Paused:
@@ -180,7 +183,8 @@ func (ctl *Controller) reportContestedObjects(k types.NamespacedName, c *observe
 		if x.Kind == "Deployment" && !c.Object.Spec.Proxy.IsScaledExternally() {
 			remedy += "; to scale the proxies, omit spec.proxy.replicas"
 		}
-		r.AddProblem(v1alpha1.ReasonContested, "%s keeps changing %s %s, and the operator keeps reverting that; %s", cmp.Or(x.ChangedBy, "somebody"), x.Kind, x.Name, remedy)
+		r.AddProblem(v1alpha1.ReasonContested, "%s keeps changing %s %s, and the operator keeps reverting that; %s",
+			cmp.Or(x.ChangedBy, "somebody"), x.Kind, x.Name, remedy)
 		r.Requeue(x.Until.Sub(c.Now) + time.Second)
 	}
 }
@@ -252,7 +256,8 @@ func hasNewlyElectedPDLeader(c *observed.Cluster) bool {
 // hasNonReportingStore reports whether a store does not report to PD, in which case the state of the cells is
 // needed.
 func hasNonReportingStore(c *observed.Cluster) bool {
-	return c.AreStoresKnown() && slices.ContainsFunc(c.Stores(), func(m *observed.Member) bool { return m.NotReportingFor > 0 })
+	return c.AreStoresKnown() &&
+		slices.ContainsFunc(c.Stores(), func(m *observed.Member) bool { return m.NotReportingFor > 0 })
 }
 
 // needsPodsFirst reports whether a new cluster waits for pods before PD can have any news. Polling PD would

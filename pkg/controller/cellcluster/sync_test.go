@@ -34,7 +34,9 @@ func TestCreation(t *testing.T) {
 		assert.Equal(t, "c1", status.ClusterID)
 		assert.EqualValues(t, "Normal", status.Phase)
 		assert.Empty(t, status.Message)
-		assert.Equal(t, []string{"3/3", "3/3", "2/2"}, []string{status.PD.Summary, status.Store.Summary, status.Proxy.Summary})
+		assert.Equal(t, []string{"3/3", "3/3", "2/2"}, []string{
+			status.PD.Summary, status.Store.Summary, status.Proxy.Summary,
+		})
 		assert.Len(t, status.PD.Members, 3)
 		assert.Len(t, status.Store.Stores, 3)
 		assert.True(t, s.hasCondition("demo", v1alpha1.ConditionAvailable))
@@ -76,7 +78,8 @@ func TestCreationOrder(t *testing.T) {
 				assert.NotNil(t, e.pd, "no store before PD has a leader")
 			}
 			if stores > 1 {
-				assert.True(t, s.getCluster("demo").Status.Bootstrapped, "one store alone until its bootstrap is recorded")
+				assert.True(t, s.getCluster("demo").Status.Bootstrapped,
+					"one store alone until its bootstrap is recorded")
 			}
 			if proxies > 0 {
 				assert.GreaterOrEqual(t, len(e.stores), 3, "no proxy before all cells can have their replicas")
@@ -154,7 +157,8 @@ func TestPausedCluster(t *testing.T) {
 	simulate(t, func(s *simulation) {
 		s.createSettledCluster("demo")
 		s.editSpec("demo", func(c *v1alpha1.CellClusterSpec) { c.Paused = true; c.Proxy.Replicas = new(int32(5)) })
-		require.NoError(t, s.OtherKube.CoreV1().Services(ct.Namespace).Delete(t.Context(), "demo-proxy", metav1.DeleteOptions{}))
+		require.NoError(t,
+			s.OtherKube.CoreV1().Services(ct.Namespace).Delete(t.Context(), "demo-proxy", metav1.DeleteOptions{}))
 		s.runFor(10 * time.Second)
 		for _, w := range s.takeWrites() {
 			assert.Equal(t, "update cellclusters/status demo", w, "nothing but the status")
@@ -169,7 +173,9 @@ func TestPausedCluster(t *testing.T) {
 		s.demoPD().SetAllModes(pdsim.Healthy)
 
 		s.editSpec("demo", func(c *v1alpha1.CellClusterSpec) { c.Paused = false })
-		s.runUntil(time.Minute, "five proxies", func() bool { return s.getCluster("demo").Status.Proxy.Summary == "5/5" })
+		s.runUntil(time.Minute, "five proxies", func() bool {
+			return s.getCluster("demo").Status.Proxy.Summary == "5/5"
+		})
 		s.runUntil(time.Minute, "demo is Ready", func() bool { return s.hasCondition("demo", v1alpha1.ConditionReady) })
 		_, err := s.OtherKube.CoreV1().Services(ct.Namespace).Get(t.Context(), "demo-proxy", metav1.GetOptions{})
 		assert.NoError(t, err)
@@ -179,10 +185,13 @@ func TestPausedCluster(t *testing.T) {
 // A cluster that is being deleted is left to the garbage collector.
 func TestDeletedCluster(t *testing.T) {
 	simulate(t, func(s *simulation) {
-		s.createSettledCluster("demo", func(c *v1alpha1.CellCluster) { c.Finalizers = []string{metav1.FinalizerDeleteDependents} })
+		s.createSettledCluster("demo", func(c *v1alpha1.CellCluster) {
+			c.Finalizers = []string{metav1.FinalizerDeleteDependents}
+		})
 		cells := s.OtherCells.DeepfabricV1alpha1().CellClusters(ct.Namespace)
 		require.NoError(t, cells.Delete(t.Context(), "demo", metav1.DeleteOptions{}))
-		require.NoError(t, s.OtherKube.CoreV1().Services(ct.Namespace).Delete(t.Context(), "demo-proxy", metav1.DeleteOptions{}))
+		require.NoError(t,
+			s.OtherKube.CoreV1().Services(ct.Namespace).Delete(t.Context(), "demo-proxy", metav1.DeleteOptions{}))
 		pd := s.kubernetes.elasticell["demo"].pd
 		s.runFor(5 * time.Second)
 		for _, w := range s.takeWrites() {
@@ -213,7 +222,8 @@ func TestDeletedObjectsAreRecreated(t *testing.T) {
 				return kube.CoreV1().ConfigMaps(ct.Namespace).Delete(ctx, "demo-start", metav1.DeleteOptions{})
 			},
 			"patch poddisruptionbudgets demo-store": func() error {
-				return kube.PolicyV1().PodDisruptionBudgets(ct.Namespace).Delete(ctx, "demo-store", metav1.DeleteOptions{})
+				return kube.PolicyV1().PodDisruptionBudgets(ct.Namespace).Delete(ctx, "demo-store",
+					metav1.DeleteOptions{})
 			},
 			"patch statefulsets demo-store": func() error {
 				return kube.AppsV1().StatefulSets(ct.Namespace).Delete(ctx, "demo-store", metav1.DeleteOptions{})

@@ -43,7 +43,10 @@ type refusals struct {
 }
 
 func newUncreatedPodFinder(events corev1client.EventsGetter) *uncreatedPodFinder {
-	return &uncreatedPodFinder{events: events, since: map[types.NamespacedName]map[naming.Component]time.Time{}, refusals: map[string]refusals{}}
+	return &uncreatedPodFinder{
+		events: events, since: map[types.NamespacedName]map[naming.Component]time.Time{},
+		refusals: map[string]refusals{},
+	}
 }
 
 // find returns the uncreated pods of a cluster by component.
@@ -76,7 +79,9 @@ func findMissingPods(c *observed.Cluster) map[naming.Component]observed.Uncreate
 }
 
 // setSince sets since when pods are missing, and remembers it.
-func (s *uncreatedPodFinder) setSince(k types.NamespacedName, found map[naming.Component]observed.UncreatedPod, now time.Time) {
+func (s *uncreatedPodFinder) setSince(
+	k types.NamespacedName, found map[naming.Component]observed.UncreatedPod, now time.Time,
+) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	since := map[naming.Component]time.Time{}

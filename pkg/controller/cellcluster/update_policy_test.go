@@ -27,27 +27,35 @@ func TestStatusOfHeldUpdates(t *testing.T) {
 		f.Add(ct.Pod(c, naming.Store, i, ct.Ready, ct.Outdated))
 	}
 	c.Spec.PD.Replicas = 2
-	c.Spec.UpdatePolicy = &v1alpha1.UpdatePolicy{Windows: []v1alpha1.UpdateWindow{{Schedule: "0 2 * * SAT", Duration: metav1.Duration{Duration: time.Hour}}}}
+	c.Spec.UpdatePolicy = &v1alpha1.UpdatePolicy{
+		Windows: []v1alpha1.UpdateWindow{{Schedule: "0 2 * * SAT", Duration: metav1.Duration{Duration: time.Hour}}},
+	}
 	e, err := Explain(t.Context(), f.Observe(c, state))
 	require.NoError(t, err)
-	const why = "the next window opens on Saturday, 2026-03-07 at 02:00 UTC; to begin now, run kubectl cell approve demo"
+	const why = "the next window opens on Saturday, 2026-03-07 at 02:00 UTC; " +
+		"to begin now, run kubectl cell approve demo"
 	assert.Empty(t, e.Operations)
 	assert.Equal(t, v1alpha1.PhaseWaiting, e.Status.Phase)
 	assert.Equal(t, "waiting to remove demo-pd-2, and to restart demo-store-0 to demo-store-2: "+why, e.Status.Message)
 	opens := metav1.NewTime(time.Date(2026, time.March, 7, 2, 0, 0, 0, time.UTC))
 	assert.Equal(t, &v1alpha1.PendingUpdates{
-		Changes: []string{"remove demo-pd-2", "restart demo-store-0 to demo-store-2"}, WaitingFor: why, NextWindow: &opens,
+		Changes: []string{"remove demo-pd-2", "restart demo-store-0 to demo-store-2"}, WaitingFor: why,
+		NextWindow: &opens,
 	}, e.Status.PendingUpdates)
 	for kind, want := range map[string]metav1.ConditionStatus{
-		v1alpha1.ConditionReady: "False", v1alpha1.ConditionAvailable: "True", v1alpha1.ConditionProgressing: "True", v1alpha1.ConditionDegraded: "False", v1alpha1.ConditionStalled: "False",
+		v1alpha1.ConditionReady: "False", v1alpha1.ConditionAvailable: "True", v1alpha1.ConditionProgressing: "True",
+		v1alpha1.ConditionDegraded: "False", v1alpha1.ConditionStalled: "False",
 	} {
 		assert.Equal(t, want, meta.FindStatusCondition(e.Status.Conditions, kind).Status, kind)
 	}
 
-	f.Add(ct.Pod(c, naming.Store, 1, ct.Ready, ct.Outdated, func(p *corev1.Pod) { p.Annotations[naming.AnnotationInterrupted] = "true" }))
+	f.Add(ct.Pod(c, naming.Store, 1, ct.Ready, ct.Outdated, func(p *corev1.Pod) {
+		p.Annotations[naming.AnnotationInterrupted] = "true"
+	}))
 	e, err = Explain(t.Context(), f.Observe(c, state))
 	require.NoError(t, err)
-	const tooShort = why + "; the last window closed before all leaders had moved away from demo-store-1, so make the windows longer if this happens again"
+	const tooShort = why + "; the last window closed before all leaders had moved away from demo-store-1, " +
+		"so make the windows longer if this happens again"
 	assert.Equal(t, tooShort, e.Status.PendingUpdates.WaitingFor)
 	assert.Contains(t, e.Status.Message, tooShort)
 
@@ -68,7 +76,11 @@ func TestWindowOpens(t *testing.T) {
 		opens := time.Now().Add(10 * time.Minute).Truncate(time.Minute)
 		s.editSpec("demo", func(c *v1alpha1.CellClusterSpec) {
 			c.Proxy.Image = "proxy:2"
-			c.UpdatePolicy = &v1alpha1.UpdatePolicy{Windows: []v1alpha1.UpdateWindow{{Schedule: opens.UTC().Format("4 15 * * *"), Duration: metav1.Duration{Duration: time.Hour}}}}
+			c.UpdatePolicy = &v1alpha1.UpdatePolicy{
+				Windows: []v1alpha1.UpdateWindow{{
+					Schedule: opens.UTC().Format("4 15 * * *"), Duration: metav1.Duration{Duration: time.Hour},
+				}},
+			}
 		})
 		before := s.podUIDs(naming.Proxy)
 		s.runFor(30 * time.Second)
@@ -78,7 +90,9 @@ func TestWindowOpens(t *testing.T) {
 		s.runFor(time.Until(opens) - 2*time.Second)
 		assert.Equal(t, before, s.podUIDs(naming.Proxy))
 		assert.NotNil(t, s.getCluster("demo").Status.PendingUpdates)
-		s.runUntil(time.Minute, "the proxies are replaced", func() bool { return s.hasCondition("demo", v1alpha1.ConditionReady) })
+		s.runUntil(time.Minute, "the proxies are replaced", func() bool {
+			return s.hasCondition("demo", v1alpha1.ConditionReady)
+		})
 		assert.NotEqual(t, before, s.podUIDs(naming.Proxy))
 		assert.Nil(t, s.getCluster("demo").Status.PendingUpdates)
 	})
@@ -98,12 +112,17 @@ func TestApprovalEnds(t *testing.T) {
 		c := s.getCluster("demo")
 		manager.ApproveUpdates(c, time.Now())
 		c.Spec.Store.Image = "store:2" // an edit that the operator sees together with the approval
-		_, err := s.OtherCells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Update(t.Context(), c, metav1.UpdateOptions{})
+		_, err := s.OtherCells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Update(t.Context(), c,
+			metav1.UpdateOptions{})
 		require.NoError(t, err)
 		s.runFor(5 * time.Second)
 		s.editSpec("demo", func(c *v1alpha1.CellClusterSpec) { c.Proxy.Replicas = new(int32(3)) })
-		s.runUntil(10*time.Minute, "the approval has ended", func() bool { return s.getCluster("demo").Status.FinishedApproval != "" })
-		s.runUntil(time.Minute, "all is up to date", func() bool { return s.hasCondition("demo", v1alpha1.ConditionReady) })
+		s.runUntil(10*time.Minute, "the approval has ended", func() bool {
+			return s.getCluster("demo").Status.FinishedApproval != ""
+		})
+		s.runUntil(time.Minute, "all is up to date", func() bool {
+			return s.hasCondition("demo", v1alpha1.ConditionReady)
+		})
 		after := s.podUIDs(naming.Proxy)
 		assert.Len(t, after, 3)
 

@@ -28,11 +28,20 @@ func TestNotReadyUntilVolumesGrow(t *testing.T) {
 		says       string
 		restarts   int
 	}{
-		"the driver takes its time": {nil, "waiting for the storage driver", 0},
-		"the driver refuses": {conditions{{Type: corev1.PersistentVolumeClaimControllerResizeError, Status: corev1.ConditionTrue, Message: "it is attached"}},
-			"it is attached", 0},
-		"a restart has been in vain": {conditions{{Type: corev1.PersistentVolumeClaimFileSystemResizePending, Status: corev1.ConditionTrue}},
-			"see the events of the pod", 1},
+		"the driver takes its time": {says: "waiting for the storage driver"},
+		"the driver refuses": {
+			conditions: conditions{{
+				Type: corev1.PersistentVolumeClaimControllerResizeError, Status: corev1.ConditionTrue,
+				Message: "it is attached",
+			}},
+			says: "it is attached",
+		},
+		"a restart has been in vain": {
+			conditions: conditions{{
+				Type: corev1.PersistentVolumeClaimFileSystemResizePending, Status: corev1.ConditionTrue,
+			}},
+			says: "see the events of the pod", restarts: 1,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(s *simulation) {
@@ -52,7 +61,8 @@ func TestNotReadyUntilVolumesGrow(t *testing.T) {
 				assert.Equal(t, before, s.podUIDs(naming.Store), "a file system may grow in use")
 				assert.False(t, s.hasCondition("demo", v1alpha1.ConditionReady))
 				s.runFor(20 * time.Minute)
-				assert.False(t, s.hasCondition("demo", v1alpha1.ConditionReady), "the stores have 1Gi, and the spec asks for 100Gi")
+				assert.False(t, s.hasCondition("demo", v1alpha1.ConditionReady),
+					"the stores have 1Gi, and the spec asks for 100Gi")
 				assert.Contains(t, s.getCluster("demo").Status.Message, test.says)
 				restarts := 0
 				for name, uid := range s.podUIDs(naming.Store) {
@@ -62,7 +72,9 @@ func TestNotReadyUntilVolumesGrow(t *testing.T) {
 				}
 				assert.Equal(t, test.restarts, restarts)
 				s.setStoreCapacity("100Gi", nil)
-				s.runUntil(time.Minute, "demo is Ready", func() bool { return s.hasCondition("demo", v1alpha1.ConditionReady) })
+				s.runUntil(time.Minute, "demo is Ready", func() bool {
+					return s.hasCondition("demo", v1alpha1.ConditionReady)
+				})
 			}, func(s *simulation) {
 				class := ct.StorageClass("csi")
 				class.AllowVolumeExpansion = new(true)

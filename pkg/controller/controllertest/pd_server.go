@@ -58,7 +58,9 @@ func AddStores(t testing.TB, pd *pdsim.PD, c *v1alpha1.CellCluster, n int32) []u
 	var ids []uint64
 	for i := range n {
 		s := Store(0, i)
-		id, err := pd.AddStore(pdsim.Store{Address: s.Address, ClientAddress: s.ClientAddress, Zone: s.Labels["zone"], Rack: s.Labels["rack"]})
+		id, err := pd.AddStore(pdsim.Store{
+			Address: s.Address, ClientAddress: s.ClientAddress, Zone: s.Labels["zone"], Rack: s.Labels["rack"],
+		})
 		require.NoError(t, err)
 		ids = append(ids, id)
 	}

@@ -58,7 +58,10 @@ func Pod(c *v1alpha1.CellCluster, component naming.Component, ordinal int32, mod
 		Status: corev1.PodStatus{Phase: corev1.PodPending},
 	}
 	if component == naming.Proxy {
-		p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: naming.Workload(c.Name, component) + "-7d9f", UID: "replicas", Controller: new(true)}}
+		p.OwnerReferences = []metav1.OwnerReference{{
+			APIVersion: "apps/v1", Kind: "ReplicaSet", Name: naming.Workload(c.Name, component) + "-7d9f",
+			UID: "replicas", Controller: new(true),
+		}}
 	}
 	for _, m := range modify {
 		m(p)
@@ -82,7 +85,10 @@ func PodIP(component naming.Component, ordinal int32) string {
 }
 
 func setCondition(p *corev1.Pod, t corev1.PodConditionType, s corev1.ConditionStatus, reason, message string) {
-	next := corev1.PodCondition{Type: t, Status: s, Reason: reason, Message: message, LastTransitionTime: metav1.NewTime(p.CreationTimestamp.Add(10 * time.Second))}
+	next := corev1.PodCondition{
+		Type: t, Status: s, Reason: reason, Message: message,
+		LastTransitionTime: metav1.NewTime(p.CreationTimestamp.Add(10 * time.Second)),
+	}
 	for i := range p.Status.Conditions {
 		if p.Status.Conditions[i].Type == t {
 			p.Status.Conditions[i] = next
@@ -110,8 +116,10 @@ func Running(p *corev1.Pod) {
 	component := naming.Component(p.Labels[naming.LabelComponent])
 	p.Status.Phase, p.Status.PodIP = corev1.PodRunning, PodIP(component, ordinal)
 	p.Status.ContainerStatuses = []corev1.ContainerStatus{{
-		Name:  string(component),
-		State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(p.CreationTimestamp.Add(5 * time.Second))}},
+		Name: string(component),
+		State: corev1.ContainerState{
+			Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(p.CreationTimestamp.Add(5 * time.Second))},
+		},
 	}}
 	setCondition(p, corev1.PodReady, corev1.ConditionFalse, "ContainersNotReady", "")
 }
@@ -143,7 +151,9 @@ func AtLocation(zone, rack string) PodModifier {
 func Waiting(reason, message string) PodModifier {
 	return func(p *corev1.Pod) {
 		Running(p)
-		p.Status.ContainerStatuses[0].State = corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reason, Message: message}}
+		p.Status.ContainerStatuses[0].State = corev1.ContainerState{
+			Waiting: &corev1.ContainerStateWaiting{Reason: reason, Message: message},
+		}
 	}
 }
 
@@ -151,7 +161,10 @@ func Waiting(reason, message string) PodModifier {
 func LauncherFailing(reason string) PodModifier {
 	return func(p *corev1.Pod) {
 		Running(p)
-		p.Status.InitContainerStatuses = []corev1.ContainerStatus{{Name: naming.InitContainerName, State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reason}}}}
+		p.Status.InitContainerStatuses = []corev1.ContainerStatus{{
+			Name:  naming.InitContainerName,
+			State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reason}},
+		}}
 	}
 }
 
@@ -160,7 +173,9 @@ func Crashing(exitCode int32, message string) PodModifier {
 	return func(p *corev1.Pod) {
 		Waiting("CrashLoopBackOff", "back-off 5m0s restarting failed container")(p)
 		p.Status.ContainerStatuses[0].RestartCount = 7
-		p.Status.ContainerStatuses[0].LastTerminationState.Terminated = &corev1.ContainerStateTerminated{ExitCode: exitCode, Message: message}
+		p.Status.ContainerStatuses[0].LastTerminationState.Terminated = &corev1.ContainerStateTerminated{
+			ExitCode: exitCode, Message: message,
+		}
 	}
 }
 

@@ -41,10 +41,12 @@ func Settled(c *v1alpha1.CellCluster) *FakeDependencies {
 	must(err)
 	mustApply(f.ConfigMaps.Apply(ctx, start, nil))
 	for i := range c.Spec.Store.Replicas {
-		f.Add(Pod(c, naming.Store, i, Ready, AtLocation("default", fmt.Sprintf("node-%d", i))), Claim(c, naming.Store, i))
+		f.Add(Pod(c, naming.Store, i, Ready, AtLocation("default", fmt.Sprintf("node-%d", i))),
+			Claim(c, naming.Store, i))
 	}
 	for i := range *c.Spec.Proxy.Replicas {
-		f.Add(Pod(c, naming.Proxy, i, Ready, Named(fmt.Sprintf("%s-7d9f-%d", naming.Workload(c.Name, naming.Proxy), i))))
+		f.Add(Pod(c, naming.Proxy, i, Ready,
+			Named(fmt.Sprintf("%s-7d9f-%d", naming.Workload(c.Name, naming.Proxy), i))))
 	}
 	f.Reset()
 	return f
@@ -67,20 +69,25 @@ func (f *FakeDependencies) ApplyWorkloads(c *v1alpha1.CellCluster) {
 func mustApply(_ bool, err error) { must(err) }
 
 // Claim returns a bound claim of a member, with the size from the spec.
-func Claim(c *v1alpha1.CellCluster, component naming.Component, ordinal int32, modify ...func(*corev1.PersistentVolumeClaim)) *corev1.PersistentVolumeClaim {
+func Claim(
+	c *v1alpha1.CellCluster, component naming.Component, ordinal int32, modify ...func(*corev1.PersistentVolumeClaim),
+) *corev1.PersistentVolumeClaim {
 	spec := &c.Spec.PD.ComponentSpec
 	if component == naming.Store {
 		spec = &c.Spec.Store.ComponentSpec
 	}
 	p := &corev1.PersistentVolumeClaim{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: c.Namespace, Name: naming.Claim(c.Name, component, ordinal), Labels: naming.Labels(c.Name, component),
+			Namespace: c.Namespace, Name: naming.Claim(c.Name, component, ordinal),
+			Labels:      naming.Labels(c.Name, component),
 			Annotations: map[string]string{naming.AnnotationSyncOptions: naming.SyncOptionsKeep},
 		},
 		Spec: corev1.PersistentVolumeClaimSpec{
 			VolumeName:       fmt.Sprintf("pv-%s-%d", component, ordinal),
 			StorageClassName: new("local-storage"),
-			Resources:        corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: desired.VolumeSize(spec)}},
+			Resources: corev1.VolumeResourceRequirements{
+				Requests: corev1.ResourceList{corev1.ResourceStorage: desired.VolumeSize(spec)},
+			},
 		},
 		Status: corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimBound},
 	}

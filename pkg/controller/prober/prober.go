@@ -149,7 +149,9 @@ func (p *Prober) probe(ctx context.Context, key string) {
 	var err error
 	for i := range min(len(proxies), proxiesPerProbe) {
 		probeCtx, cancel := context.WithTimeout(ctx, probeTimeout)
-		err = panics.Recover(func() error { return p.options.ReadKeys(probeCtx, proxies[(first+i)%len(proxies)], keys) })
+		err = panics.Recover(func() error {
+			return p.options.ReadKeys(probeCtx, proxies[(first+i)%len(proxies)], keys)
+		})
 		cancel()
 		if err == nil {
 			break

@@ -109,7 +109,10 @@ func (m *Manager) adoptOrphan(ctx context.Context, c *observed.Cluster, s Orphan
 }
 
 // restoreLabels gives an object its labels back.
-func restoreLabels[T control.Object](ctx context.Context, m *Manager, patcher control.Patcher[T], c *observed.Cluster, kind string, o T, want map[string]string) error {
+func restoreLabels[T control.Object](
+	ctx context.Context, m *Manager, patcher control.Patcher[T], c *observed.Cluster, kind string, o T,
+	want map[string]string,
+) error {
 	missing := appendMissingLabels(nil, o, want)
 	if len(missing) == 0 {
 		return nil // the caches are behind
@@ -138,14 +141,19 @@ func isBeingReplaced(c *observed.Cluster, pod string) bool {
 // finalizers block the deletion for long.
 func reportTerminatingClaim(c *observed.Cluster, r *manager.Result, pod string, claim *corev1.PersistentVolumeClaim) {
 	// Kubernetes removes its own finalizer when it notices that the pod is gone.
-	others := slices.DeleteFunc(slices.Clone(claim.Finalizers), func(f string) bool { return f == "kubernetes.io/pvc-protection" })
+	others := slices.DeleteFunc(slices.Clone(claim.Finalizers), func(f string) bool {
+		return f == "kubernetes.io/pvc-protection"
+	})
 	left := observed.RecoveryPeriod - c.Now.Sub(claim.DeletionTimestamp.Time)
 	if len(others) == 0 || left > 0 {
-		r.AddWait(v1alpha1.ReasonWaitingForVolume, "pod %s starts once volume claim %s has been deleted", pod, claim.Name)
+		r.AddWait(v1alpha1.ReasonWaitingForVolume, "pod %s starts once volume claim %s has been deleted",
+			pod, claim.Name)
 		r.Requeue(max(left, 0) + time.Second)
 		return
 	}
-	r.AddProblem(v1alpha1.ReasonWaitingForVolume, "pod %s starts once volume claim %s has been deleted; find out what should remove its finalizers: %s", pod, claim.Name, strings.Join(others, ", "))
+	r.AddProblem(v1alpha1.ReasonWaitingForVolume,
+		"pod %s starts once volume claim %s has been deleted; find out what should remove its finalizers: %s",
+		pod, claim.Name, strings.Join(others, ", "))
 }
 
 // reportClaimProblems reports claims that are being deleted or have lost their volumes. The operator does
@@ -159,14 +167,17 @@ func reportClaimProblems(c *observed.Cluster, r *manager.Result) {
 			}
 			if m.Pod != nil && m.ClaimDeletedByUser() && !isBeingReplaced(c, m.Name) {
 				r.AddProblem(v1alpha1.ReasonWaitingForVolume,
-					"volume claim %s has been deleted, so its data will be lost when pod %s stops; the operator does not restart the pod, and replaces the member if possible",
+					"volume claim %s has been deleted, so its data will be lost when pod %s stops; "+
+						"the operator does not restart the pod, and replaces the member if possible",
 					claim.Name, m.Name)
 			}
-			if claim == nil || claim.Status.Phase != corev1.ClaimLost || claim.Annotations[naming.AnnotationReplacing] != "" {
+			if claim == nil || claim.Status.Phase != corev1.ClaimLost ||
+				claim.Annotations[naming.AnnotationReplacing] != "" {
 				continue
 			}
 			r.AddProblem(v1alpha1.ReasonWaitingForVolume,
-				"volume claim %s has lost its volume %s; restore the volume, or replace the member: kubectl annotate pvc %s %s=true",
+				"volume claim %s has lost its volume %s; restore the volume, or replace the member: "+
+					"kubectl annotate pvc %s %s=true",
 				claim.Name, claim.Spec.VolumeName, claim.Name, naming.AnnotationReplace)
 		}
 	}
@@ -176,7 +187,8 @@ func reportClaimProblems(c *observed.Cluster, r *manager.Result) {
 func reportNonMemberPods(c *observed.Cluster, r *manager.Result) {
 	for _, p := range c.NonMemberPods {
 		r.AddProblem(v1alpha1.ReasonStrangePod,
-			"pod %s is not part of this cluster but has its labels, so Services send it requests; delete the pod, or remove its label %s",
+			"pod %s is not part of this cluster but has its labels, so Services send it requests; "+
+				"delete the pod, or remove its label %s",
 			p.Name, naming.LabelInstance)
 	}
 }

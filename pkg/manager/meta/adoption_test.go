@@ -67,7 +67,8 @@ func (h *hiddenObjects) hideClaim(name string, modify func(*corev1.PersistentVol
 func loseLabels(p *corev1.Pod) { p.Labels = map[string]string{"team": "data"} }
 
 func addWaitingPod(f *FakeDependencies, age time.Duration) {
-	p := Pod(Cluster("demo"), naming.Store, 1, Age(age), Unschedulable(`persistentvolumeclaim "data-demo-store-1" not found`))
+	p := Pod(Cluster("demo"), naming.Store, 1, Age(age),
+		Unschedulable(`persistentvolumeclaim "data-demo-store-1" not found`))
 	f.Add(p)
 }
 
@@ -79,43 +80,92 @@ func TestAdoptOrphans(t *testing.T) {
 		writes []string
 		again  time.Duration
 	}{
-		"all are there": {long, func(*hiddenObjects) {}, nil, 0},
-		"a pod without labels": {long, func(h *hiddenObjects) { h.hidePod("demo-store-1", loseLabels) },
-			[]string{"patch Pod demo-store-1"}, long},
-		"a pod that is just missing": {10 * time.Second, func(h *hiddenObjects) { h.hidePod("demo-store-1", loseLabels) },
-			nil, 20 * time.Second},
-		"a pod that is gone": {long, func(h *hiddenObjects) { h.hidePod("demo-pd-1", loseLabels); delete(h.pods, "demo-pd-1") }, nil, long},
-		"a pod of somebody else": {long, func(h *hiddenObjects) {
-			h.hidePod("demo-store-1", func(p *corev1.Pod) { p.Labels, p.Annotations = nil, nil })
-		}, nil, long},
-		"a pod of another owner": {long, func(h *hiddenObjects) {
-			h.hidePod("demo-store-1", func(p *corev1.Pod) {
-				p.Labels, p.OwnerReferences = nil, []metav1.OwnerReference{{UID: "another", Controller: new(true)}}
-			})
-		}, nil, long},
-		"a pod that is going": {long, func(h *hiddenObjects) {
-			h.hidePod("demo-store-1", func(p *corev1.Pod) { loseLabels(p); Terminating(p) })
-		}, nil, long},
-		"a pod that the caches are about to show": {long, func(h *hiddenObjects) { h.hidePod("demo-store-1", func(*corev1.Pod) {}) }, nil, long},
-		"a claim without labels": {long, func(h *hiddenObjects) {
-			h.hideClaim("data-demo-store-1", func(p *corev1.PersistentVolumeClaim) { p.Labels = nil })
-		}, []string{"patch PersistentVolumeClaim data-demo-store-1"}, long},
-		"the claim of a running pod is gone": {long, func(h *hiddenObjects) {
-			h.f.Claims.Remove(h.f.Claims.Get(Namespace, "data-demo-store-1"))
-		}, nil, long},
-		"a pod waits for a claim that is gone": {long, func(h *hiddenObjects) {
-			h.f.Claims.Remove(h.f.Claims.Get(Namespace, "data-demo-store-1"))
-			addWaitingPod(h.f, long)
-		}, []string{"delete Pod demo-store-1"}, long},
-		"… and has begun to only now": {long, func(h *hiddenObjects) {
-			h.f.Claims.Remove(h.f.Claims.Get(Namespace, "data-demo-store-1"))
-			addWaitingPod(h.f, 25*time.Second)
-		}, nil, 5 * time.Second},
-		"… or its claim has only lost its labels": {long, func(h *hiddenObjects) {
-			h.hideClaim("data-demo-store-1", func(p *corev1.PersistentVolumeClaim) { p.Labels = nil })
-			addWaitingPod(h.f, long)
-		}, []string{"patch PersistentVolumeClaim data-demo-store-1"}, long},
-		"the API server cannot be asked": {long, func(h *hiddenObjects) { h.hidePod("demo-store-1", loseLabels); h.err = errors.New("unreachable") }, nil, long},
+		"all are there": {since: long, stand: func(*hiddenObjects) {}},
+		"a pod without labels": {
+			since: long, stand: func(h *hiddenObjects) { h.hidePod("demo-store-1", loseLabels) },
+			writes: []string{"patch Pod demo-store-1"}, again: long,
+		},
+		"a pod that is just missing": {
+			since: 10 * time.Second, stand: func(h *hiddenObjects) { h.hidePod("demo-store-1", loseLabels) },
+			again: 20 * time.Second,
+		},
+		"a pod that is gone": {
+			since: long,
+			stand: func(h *hiddenObjects) { h.hidePod("demo-pd-1", loseLabels); delete(h.pods, "demo-pd-1") },
+			again: long,
+		},
+		"a pod of somebody else": {
+			since: long,
+			stand: func(h *hiddenObjects) {
+				h.hidePod("demo-store-1", func(p *corev1.Pod) { p.Labels, p.Annotations = nil, nil })
+			},
+			again: long,
+		},
+		"a pod of another owner": {
+			since: long,
+			stand: func(h *hiddenObjects) {
+				h.hidePod("demo-store-1", func(p *corev1.Pod) {
+					p.Labels, p.OwnerReferences = nil, []metav1.OwnerReference{{UID: "another", Controller: new(true)}}
+				})
+			},
+			again: long,
+		},
+		"a pod that is going": {
+			since: long,
+			stand: func(h *hiddenObjects) {
+				h.hidePod("demo-store-1", func(p *corev1.Pod) { loseLabels(p); Terminating(p) })
+			},
+			again: long,
+		},
+		"a pod that the caches are about to show": {
+			since: long, stand: func(h *hiddenObjects) { h.hidePod("demo-store-1", func(*corev1.Pod) {}) }, again: long,
+		},
+		"a claim without labels": {
+			since: long,
+			stand: func(h *hiddenObjects) {
+				h.hideClaim("data-demo-store-1", func(p *corev1.PersistentVolumeClaim) { p.Labels = nil })
+			},
+			writes: []string{"patch PersistentVolumeClaim data-demo-store-1"},
+			again:  long,
+		},
+		"the claim of a running pod is gone": {
+			since: long,
+			stand: func(h *hiddenObjects) {
+				h.f.Claims.Remove(h.f.Claims.Get(Namespace, "data-demo-store-1"))
+			},
+			again: long,
+		},
+		"a pod waits for a claim that is gone": {
+			since: long,
+			stand: func(h *hiddenObjects) {
+				h.f.Claims.Remove(h.f.Claims.Get(Namespace, "data-demo-store-1"))
+				addWaitingPod(h.f, long)
+			},
+			writes: []string{"delete Pod demo-store-1"},
+			again:  long,
+		},
+		"… and has begun to only now": {
+			since: long,
+			stand: func(h *hiddenObjects) {
+				h.f.Claims.Remove(h.f.Claims.Get(Namespace, "data-demo-store-1"))
+				addWaitingPod(h.f, 25*time.Second)
+			},
+			again: 5 * time.Second,
+		},
+		"… or its claim has only lost its labels": {
+			since: long,
+			stand: func(h *hiddenObjects) {
+				h.hideClaim("data-demo-store-1", func(p *corev1.PersistentVolumeClaim) { p.Labels = nil })
+				addWaitingPod(h.f, long)
+			},
+			writes: []string{"patch PersistentVolumeClaim data-demo-store-1"},
+			again:  long,
+		},
+		"the API server cannot be asked": {
+			since: long,
+			stand: func(h *hiddenObjects) { h.hidePod("demo-store-1", loseLabels); h.err = errors.New("unreachable") },
+			again: long,
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -161,7 +211,8 @@ func TestOrphanRegainsAllLabels(t *testing.T) {
 	_, err := meta.NewManager(f.Controls, h, labelDelay).Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
 	require.NoError(t, err)
 	assert.Equal(t, map[string]string{"team": "data", naming.LabelName: naming.AppName, naming.LabelInstance: "demo",
-		naming.LabelComponent: "pd", naming.LabelManagedBy: naming.ManagedBy}, f.Pods.Get(Namespace, "demo-pd-2").Labels)
+		naming.LabelComponent: "pd", naming.LabelManagedBy: naming.ManagedBy},
+		f.Pods.Get(Namespace, "demo-pd-2").Labels)
 	assert.Equal(t, []string{"Normal Repairing: Restored the labels of pod demo-pd-2"}, f.Events.All())
 }
 
@@ -172,18 +223,23 @@ func TestClaimHeldByFinalizer(t *testing.T) {
 		f := Settled(c)
 		f.Add(Claim(c, naming.Store, 1, func(p *corev1.PersistentVolumeClaim) {
 			at := metav1.NewTime(Now().Add(-since))
-			p.DeletionTimestamp, p.Annotations, p.Finalizers = &at, map[string]string{naming.AnnotationReplacing: "9"}, []string{"kubernetes.io/pvc-protection", "example.com/kept"}
+			p.DeletionTimestamp, p.Annotations, p.Finalizers = &at, map[string]string{naming.AnnotationReplacing: "9"},
+				[]string{"kubernetes.io/pvc-protection", "example.com/kept"}
 		}))
 		f.Pods.Remove(f.Pods.Get(Namespace, "demo-store-1"))
 		r, err := syncOnce(t, f, c)
 		require.NoError(t, err)
 		if since < time.Minute {
-			assert.Contains(t, r.Waits, manager.Cause{Reason: v1alpha1.ReasonWaitingForVolume, Message: "pod demo-store-1 starts once volume claim data-demo-store-1 has been deleted"})
+			assert.Contains(t, r.Waits, manager.Cause{
+				Reason:  v1alpha1.ReasonWaitingForVolume,
+				Message: "pod demo-store-1 starts once volume claim data-demo-store-1 has been deleted",
+			})
 			assert.True(t, r.RequeueAfter > 0 && r.RequeueAfter <= 51*time.Second, r.RequeueAfter)
 			continue
 		}
 		assert.Contains(t, r.Problems, manager.Cause{Reason: v1alpha1.ReasonWaitingForVolume,
-			Message: "pod demo-store-1 starts once volume claim data-demo-store-1 has been deleted; find out what should remove its finalizers: example.com/kept"})
+			Message: "pod demo-store-1 starts once volume claim data-demo-store-1 has been deleted; " +
+				"find out what should remove its finalizers: example.com/kept"})
 	}
 }
 
@@ -206,6 +262,8 @@ func TestReportLostClaims(t *testing.T) {
 	r, err := syncOnce(t, f, c)
 	require.NoError(t, err)
 	assert.Equal(t, []manager.Cause{{Reason: v1alpha1.ReasonWaitingForVolume,
-		Message: "volume claim data-demo-store-1 has lost its volume pv-store-1; restore the volume, or replace the member: kubectl annotate pvc data-demo-store-1 cell.deepfabric.com/replace=true"}}, r.Problems)
+		Message: "volume claim data-demo-store-1 has lost its volume pv-store-1; restore the volume, " +
+			"or replace the member: kubectl annotate pvc data-demo-store-1 cell.deepfabric.com/replace=true"}},
+		r.Problems)
 	assert.Empty(t, f.Writes())
 }

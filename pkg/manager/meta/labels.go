@@ -48,7 +48,8 @@ func DecideLabels(c *observed.Cluster) MissingLabels {
 				continue // the claim keeps the ID of its former member
 			}
 			out.Claims = appendMissingLabels(out.Claims, m.Claim, want)
-			if v := c.Volumes[m.Claim.Spec.VolumeName]; v != nil && v.Spec.ClaimRef != nil && v.Spec.ClaimRef.UID == m.Claim.UID {
+			if v := c.Volumes[m.Claim.Spec.VolumeName]; v != nil && v.Spec.ClaimRef != nil &&
+				v.Spec.ClaimRef.UID == m.Claim.UID {
 				out.Volumes = appendMissingLabels(out.Volumes, v, want)
 			}
 		}

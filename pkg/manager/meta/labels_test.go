@@ -54,7 +54,9 @@ func (noHiddenObjects) Claim(context.Context, string, string) (*corev1.Persisten
 	return nil, nil
 }
 
-func syncOnce(t *testing.T, f *FakeDependencies, c *v1alpha1.CellCluster, modify ...StateModifier) (manager.Result, error) {
+func syncOnce(
+	t *testing.T, f *FakeDependencies, c *v1alpha1.CellCluster, modify ...StateModifier,
+) (manager.Result, error) {
 	t.Helper()
 	state := PDState(c, append([]StateModifier{Stores(c.Spec.Store.Replicas)}, modify...)...)
 	return meta.NewManager(f.Controls, noHiddenObjects{}, labelDelay).Sync(t.Context(), f.Observe(c, state))
@@ -66,7 +68,9 @@ func addBoundVolume(f *FakeDependencies, component naming.Component, ordinal int
 	claim.UID = "uid-of-claim"
 	f.Add(claim, &corev1.PersistentVolume{
 		ObjectMeta: metav1.ObjectMeta{Name: volume},
-		Spec:       corev1.PersistentVolumeSpec{ClaimRef: &corev1.ObjectReference{Namespace: Namespace, Name: claim.Name, UID: claim.UID}},
+		Spec: corev1.PersistentVolumeSpec{
+			ClaimRef: &corev1.ObjectReference{Namespace: Namespace, Name: claim.Name, UID: claim.UID},
+		},
 	})
 }
 
@@ -82,8 +86,10 @@ func TestWriteIDLabels(t *testing.T) {
 		"patch Pod demo-pd-0", "patch Pod demo-pd-1", "patch Pod demo-pd-2",
 		"patch Pod demo-store-0", "patch Pod demo-store-1", "patch Pod demo-store-2",
 		"patch Pod demo-proxy-7d9f-0", "patch Pod demo-proxy-7d9f-1",
-		"patch PersistentVolumeClaim data-demo-pd-0", "patch PersistentVolumeClaim data-demo-pd-1", "patch PersistentVolumeClaim data-demo-pd-2",
-		"patch PersistentVolumeClaim data-demo-store-0", "patch PersistentVolumeClaim data-demo-store-1", "patch PersistentVolumeClaim data-demo-store-2",
+		"patch PersistentVolumeClaim data-demo-pd-0", "patch PersistentVolumeClaim data-demo-pd-1",
+		"patch PersistentVolumeClaim data-demo-pd-2",
+		"patch PersistentVolumeClaim data-demo-store-0", "patch PersistentVolumeClaim data-demo-store-1",
+		"patch PersistentVolumeClaim data-demo-store-2",
 		"patch PersistentVolume pv-store-1",
 	}, f.Writes())
 	has := func(o metav1.Object, labels map[string]string) {
@@ -123,16 +129,28 @@ func TestIDLabelsWait(t *testing.T) {
 		state   StateModifier
 		again   time.Duration
 	}{
-		"not ready":                {[]func(*v1alpha1.CellCluster){unreadyFor(time.Second)}, nil, labelDelay},
-		"never reported":           {nil, nil, 0},
-		"ready since a moment ago": {[]func(*v1alpha1.CellCluster){readyFor(4 * time.Second)}, nil, 6 * time.Second},
-		"ready for an older spec":  {[]func(*v1alpha1.CellCluster){readyFor(time.Minute), func(c *v1alpha1.CellCluster) { c.Generation++ }}, nil, labelDelay},
-		"the id is not known":      {[]func(*v1alpha1.CellCluster){readyFor(time.Minute), func(c *v1alpha1.CellCluster) { c.Status.ClusterID = "" }}, nil, 0},
-		"PD is silent":             {[]func(*v1alpha1.CellCluster){readyFor(time.Minute)}, Unreachable, 0},
+		"not ready":      {cluster: []func(*v1alpha1.CellCluster){unreadyFor(time.Second)}, again: labelDelay},
+		"never reported": {},
+		"ready since a moment ago": {
+			cluster: []func(*v1alpha1.CellCluster){readyFor(4 * time.Second)}, again: 6 * time.Second,
+		},
+		"ready for an older spec": {
+			cluster: []func(*v1alpha1.CellCluster){
+				readyFor(time.Minute), func(c *v1alpha1.CellCluster) { c.Generation++ },
+			},
+			again: labelDelay,
+		},
+		"the id is not known": {
+			cluster: []func(*v1alpha1.CellCluster){
+				readyFor(time.Minute), func(c *v1alpha1.CellCluster) { c.Status.ClusterID = "" },
+			},
+		},
+		"PD is silent": {cluster: []func(*v1alpha1.CellCluster){readyFor(time.Minute)}, state: Unreachable},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			c := Cluster("demo", append(test.cluster, func(c *v1alpha1.CellCluster) { c.Status.Bootstrapped = true })...)
+			c := Cluster("demo",
+				append(test.cluster, func(c *v1alpha1.CellCluster) { c.Status.Bootstrapped = true })...)
 			f := Settled(c)
 			var modify []StateModifier
 			if test.state != nil {
@@ -164,7 +182,8 @@ func TestRemovedMembersKeepLabels(t *testing.T) {
 		p.Annotations = map[string]string{naming.AnnotationReplacing: "9"}
 	}
 	f.Add(Claim(c, naming.Store, 3, Retired), Claim(c, naming.PD, 3), Claim(c, naming.Store, 0, replacing))
-	require.NoError(t, errorOf(syncOnce(t, f, c, func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) { s.Members = s.Members[:2] })))
+	require.NoError(t,
+		errorOf(syncOnce(t, f, c, func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) { s.Members = s.Members[:2] })))
 	for _, name := range []string{"data-demo-store-3", "data-demo-pd-3", "data-demo-store-0"} {
 		assert.NotContains(t, f.Writes(), "patch PersistentVolumeClaim "+name)
 	}
@@ -179,7 +198,8 @@ func TestFailedLabelWrites(t *testing.T) {
 	c := Cluster("demo", Bootstrapped, readyFor(time.Minute))
 	f := Settled(c)
 	addBoundVolume(f, naming.PD, 0, "pv-pd-0")
-	f.Volumes.SetError(controltest.Patch, apierrors.NewForbidden(schema.GroupResource{Resource: "persistentvolumes"}, "pv-pd-0", errors.New("no")))
+	f.Volumes.SetError(controltest.Patch,
+		apierrors.NewForbidden(schema.GroupResource{Resource: "persistentvolumes"}, "pv-pd-0", errors.New("no")))
 	m := meta.NewManager(f.Controls, noHiddenObjects{}, labelDelay)
 	for range 3 {
 		_, err := m.Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))

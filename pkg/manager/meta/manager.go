@@ -69,7 +69,9 @@ func (m *Manager) Sync(ctx context.Context, c *observed.Cluster) (manager.Result
 // whoever drains the node.
 func reportRefusedEviction(c *observed.Cluster, r *manager.Result) {
 	if why := c.EvictionRefused(); why != "" {
-		r.Problems = append(r.Problems, manager.Cause{Reason: v1alpha1.ReasonEvictionRefused, Message: why, StaysReady: true})
+		r.Problems = append(r.Problems, manager.Cause{
+			Reason: v1alpha1.ReasonEvictionRefused, Message: why, StaysReady: true,
+		})
 	}
 }
 

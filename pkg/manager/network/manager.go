@@ -34,7 +34,8 @@ func (m *Manager) Sync(ctx context.Context, c *observed.Cluster) (manager.Result
 	case want != nil:
 		changed, err := m.controls.NetworkPolicyControl.Apply(ctx, want, live)
 		if changed && c.HasWorkload(naming.PD) {
-			m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, manager.EventApplied, "Updated NetworkPolicy %s to match the spec", want.Name)
+			m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, manager.EventApplied,
+				"Updated NetworkPolicy %s to match the spec", want.Name)
 		}
 		manager.ReportNameConflict(&r, err)
 		return r, err
@@ -42,7 +43,8 @@ func (m *Manager) Sync(ctx context.Context, c *observed.Cluster) (manager.Result
 		if err := m.controls.NetworkPolicyControl.Delete(ctx, live); err != nil {
 			return r, err
 		}
-		m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, manager.EventApplied, "Deleted NetworkPolicy %s, since spec.networkPolicy.enabled is false", live.Name)
+		m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, manager.EventApplied,
+			"Deleted NetworkPolicy %s, since spec.networkPolicy.enabled is false", live.Name)
 	}
 	return r, nil
 }

@@ -28,7 +28,8 @@ func TestSync(t *testing.T) {
 	c.Spec.NetworkPolicy.Enabled = new(false)
 	writes, events := sync()
 	assert.Equal(t, []string{"delete NetworkPolicy demo-pods"}, writes)
-	assert.Equal(t, []string{"Normal Applied: Deleted NetworkPolicy demo-pods, since spec.networkPolicy.enabled is false"}, events)
+	assert.Equal(t,
+		[]string{"Normal Applied: Deleted NetworkPolicy demo-pods, since spec.networkPolicy.enabled is false"}, events)
 	writes, _ = sync()
 	assert.Empty(t, writes)
 

@@ -3,14 +3,15 @@
 
 // Package suspension stops all pods of a cluster and keeps its volumes.
 //
-// The proxies stop first, so that every request which has begun gets its answer. Then PDs and stores stop together: a PD
-// that ran on alone would count the time without its stores, and take them for lost when the cluster wakes up.
+// The proxies stop first, so that every request which has begun gets its answer. Then PDs and stores stop together: a
+// PD that ran on alone would count the time without its stores, and take them for lost when the cluster wakes up.
 //
 // In between, the stores complete the replicas that they are receiving. A store that stops meanwhile may never start
 // again, and a cell that loses several replicas in that way loses its data.
 //
 // Apart from that, the health of the cluster does not matter. An operation that is under way continues when the cluster
-// wakes up. For that, the managers of PDs, stores and proxies apply the spec as always; see observed.MemberSet.Replicas.
+// wakes up. For that, the managers of PDs, stores and proxies apply the spec as always; see
+// observed.MemberSet.Replicas.
 package suspension
 
 import (
@@ -50,7 +51,8 @@ func Obstacle(c *observed.Cluster) string {
 	for _, s := range memberSets(c) {
 		for _, m := range s.WithPods() {
 			if m.ClaimTerminating() && m.Pod.DeletionTimestamp == nil && !s.IsSuspended() {
-				return fmt.Sprintf("volume claim %s has been deleted, so its data would be lost with pod %s; the member must be replaced first", m.Claim.Name, m.Name)
+				return fmt.Sprintf("volume claim %s has been deleted, so its data would be lost with pod %s; "+
+					"the member must be replaced first", m.Claim.Name, m.Name)
 			}
 		}
 	}
@@ -74,16 +76,17 @@ type Step struct {
 
 const (
 	stoppingProxies = "stopping the proxies, after they have answered their clients"
-	awaitingCopies  = "making sure that no store is receiving a replica: a store that stops meanwhile may never start again"
+	awaitingCopies  = "making sure that no store is receiving a replica: " +
+		"a store that stops meanwhile may never start again"
 	stoppingMembers = "stopping PDs and stores"
 )
 
 const (
-	// quietHeartbeats is for how many heartbeats of a cell no replica may have been copied before the stores stop. PD moves
-	// one replica after another, and needs several heartbeats in between.
+	// quietHeartbeats is for how many heartbeats of a cell no replica may have been copied before the stores stop. PD
+	// moves one replica after another, and needs several heartbeats in between.
 	quietHeartbeats = 5
-	// pdPatience is how long PD may fail to answer before the stores stop without its word. An election or a restart of PD
-	// takes less: on Elasticell, an election was measured at 6 to 7.5 s.
+	// pdPatience is how long PD may fail to answer before the stores stop without its word. An election or a restart of
+	// PD takes less: on Elasticell, an election was measured at 6 to 7.5 s.
 	pdPatience = time.Minute
 	// recheckDelay is the requeue delay while PD is asked for copies.
 	recheckDelay = time.Second
@@ -132,8 +135,8 @@ func mayBeCopying(c *observed.Cluster) bool {
 	return s.At.Sub(s.LastCopy) < quietHeartbeats*c.Object.Spec.Store.Config.CellHeartbeatInterval.Duration
 }
 
-// isServingClients reports whether a proxy may still serve clients, and when that ends at the latest. A pod that outlives
-// its grace period is on a node that does not answer, and must not keep the others running.
+// isServingClients reports whether a proxy may still serve clients, and when that ends at the latest. A pod that
+// outlives its grace period is on a node that does not answer, and must not keep the others running.
 func isServingClients(c *observed.Cluster) (serving bool, left time.Duration) {
 	for _, p := range c.Proxy.Pods {
 		switch {
@@ -193,7 +196,8 @@ func reportLostVolumes(r *manager.Result, c *observed.Cluster) {
 				continue
 			}
 			if m.Claim == nil || m.ClaimTerminating() || m.Claim.Status.Phase == corev1.ClaimLost {
-				r.AddProblem(v1alpha1.ReasonWaitingForVolume, "volume claim %s is gone or has lost its volume, and with it the data of %s; restore both before you wake the cluster",
+				r.AddProblem(v1alpha1.ReasonWaitingForVolume, "volume claim %s is gone or has lost its volume, "+
+					"and with it the data of %s; restore both before you wake the cluster",
 					naming.Claim(c.Object.Name, s.Component, m.Ordinal), m.Name)
 			}
 		}
@@ -216,7 +220,8 @@ func (m *Manager) stop(ctx context.Context, c *observed.Cluster, components []na
 		if err := m.stopComponent(ctx, c, component); err != nil {
 			return fmt.Errorf("suspend the cluster: %w", err)
 		}
-		m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonSuspended, "Scaled %s to 0 to suspend the cluster", naming.Workload(c.Object.Name, component))
+		m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonSuspended,
+			"Scaled %s to 0 to suspend the cluster", naming.Workload(c.Object.Name, component))
 	}
 	return nil
 }

@@ -59,7 +59,9 @@ func stopAll(t *testing.T, f *FakeDependencies, c *v1alpha1.CellCluster) {
 func TestNextStep(t *testing.T) {
 	const waiting = "stopping the proxies, after they have answered their clients"
 	stopProxies := suspension.Step{Stop: []naming.Component{naming.Proxy}, Message: waiting}
-	stopMembers := suspension.Step{Stop: []naming.Component{naming.PD, naming.Store}, Message: "stopping PDs and stores"}
+	stopMembers := suspension.Step{
+		Stop: []naming.Component{naming.PD, naming.Store}, Message: "stopping PDs and stores",
+	}
 	stopStores := suspension.Step{Stop: []naming.Component{naming.Store}, Message: "stopping PDs and stores"}
 	type prepare func(*testing.T, *FakeDependencies, *v1alpha1.CellCluster)
 	oneProxy := func(modify ...PodModifier) prepare {
@@ -73,10 +75,12 @@ func TestNextStep(t *testing.T) {
 		prepare prepare
 		want    suspension.Step
 	}{
-		"all run":                          {func(*testing.T, *FakeDependencies, *v1alpha1.CellCluster) {}, stopProxies},
-		"a proxy has yet to be stopped":    {oneProxy(), suspension.Step{Message: waiting}},
-		"a proxy still serves its clients": {oneProxy(endingIn(20 * time.Second)), suspension.Step{Message: waiting, RecheckAfter: 20 * time.Second}},
-		"a proxy is on a dead node":        {oneProxy(endingIn(-time.Minute)), stopMembers},
+		"all run":                       {func(*testing.T, *FakeDependencies, *v1alpha1.CellCluster) {}, stopProxies},
+		"a proxy has yet to be stopped": {oneProxy(), suspension.Step{Message: waiting}},
+		"a proxy still serves its clients": {
+			oneProxy(endingIn(20 * time.Second)), suspension.Step{Message: waiting, RecheckAfter: 20 * time.Second},
+		},
+		"a proxy is on a dead node": {oneProxy(endingIn(-time.Minute)), stopMembers},
 		"the proxies have stopped": {func(t *testing.T, f *FakeDependencies, c *v1alpha1.CellCluster) {
 			sync(t, f, c)
 			endPods(f, naming.Proxy)
@@ -88,10 +92,12 @@ func TestNextStep(t *testing.T) {
 			set.Spec.Replicas = new(int32(1))
 			f.Add(set)
 		}, stopStores},
-		"the StatefulSet of the stores is being replaced": {func(t *testing.T, f *FakeDependencies, c *v1alpha1.CellCluster) {
-			stopAll(t, f, c)
-			f.StatefulSets.Remove(f.StatefulSets.Get(Namespace, "demo-store"))
-		}, stopStores},
+		"the StatefulSet of the stores is being replaced": {
+			func(t *testing.T, f *FakeDependencies, c *v1alpha1.CellCluster) {
+				stopAll(t, f, c)
+				f.StatefulSets.Remove(f.StatefulSets.Get(Namespace, "demo-store"))
+			}, stopStores,
+		},
 		"nothing is left": {func(t *testing.T, f *FakeDependencies, c *v1alpha1.CellCluster) {
 			stopAll(t, f, c)
 			endPods(f, naming.PD, naming.Store)
@@ -105,7 +111,8 @@ func TestNextStep(t *testing.T) {
 		})
 	}
 	t.Run("nothing was ever created", func(t *testing.T) {
-		assert.Equal(t, suspension.Step{}, suspension.NextStep(NewFakeDependencies().Observe(Cluster("demo", suspended), nil)))
+		assert.Equal(t, suspension.Step{},
+			suspension.NextStep(NewFakeDependencies().Observe(Cluster("demo", suspended), nil)))
 	})
 }
 
@@ -136,9 +143,15 @@ func TestCopiesEndFirst(t *testing.T) {
 			f := Settled(c)
 			sync(t, f, c)
 			endPods(f, naming.Proxy)
-			want := suspension.Step{Message: "making sure that no store is receiving a replica: a store that stops meanwhile may never start again", RecheckAfter: time.Second}
+			want := suspension.Step{
+				Message: "making sure that no store is receiving a replica: " +
+					"a store that stops meanwhile may never start again",
+				RecheckAfter: time.Second,
+			}
 			if test.stops {
-				want = suspension.Step{Stop: []naming.Component{naming.PD, naming.Store}, Message: "stopping PDs and stores"}
+				want = suspension.Step{
+					Stop: []naming.Component{naming.PD, naming.Store}, Message: "stopping PDs and stores",
+				}
 			}
 			assert.Equal(t, want, suspension.NextStep(f.Observe(c, test.state)))
 		})
@@ -163,7 +176,8 @@ func TestStuckProxy(t *testing.T) {
 	r, err := suspension.NewManager(f.Controls).Sync(t.Context(), f.Observe(c, nil))
 	require.NoError(t, err)
 	require.Len(t, r.Problems, 1)
-	assert.Contains(t, r.Problems[0].Message, "node node-1 does not respond, so pod demo-proxy-7d9f-0 cannot be deleted")
+	assert.Contains(t, r.Problems[0].Message,
+		"node node-1 does not respond, so pod demo-proxy-7d9f-0 cannot be deleted")
 }
 
 // No pod protects the claims of a suspended cluster from deletion.
@@ -173,11 +187,15 @@ func TestLostVolumes(t *testing.T) {
 		change func(*corev1.PersistentVolumeClaim)
 		lost   bool
 	}{
-		"the claim is there":          {func(*corev1.PersistentVolumeClaim) {}, false},
-		"the claim is gone":           {nil, true},
-		"the claim is being deleted":  {func(p *corev1.PersistentVolumeClaim) { p.DeletionTimestamp = &now }, true},
-		"the volume is gone":          {func(p *corev1.PersistentVolumeClaim) { p.Status.Phase = corev1.ClaimLost }, true},
-		"the store was being removed": {func(p *corev1.PersistentVolumeClaim) { Retired(p); p.DeletionTimestamp = &now }, false},
+		"the claim is there":         {func(*corev1.PersistentVolumeClaim) {}, false},
+		"the claim is gone":          {nil, true},
+		"the claim is being deleted": {func(p *corev1.PersistentVolumeClaim) { p.DeletionTimestamp = &now }, true},
+		"the volume is gone": {
+			func(p *corev1.PersistentVolumeClaim) { p.Status.Phase = corev1.ClaimLost }, true,
+		},
+		"the store was being removed": {
+			func(p *corev1.PersistentVolumeClaim) { Retired(p); p.DeletionTimestamp = &now }, false,
+		},
 		"the store was being replaced": {func(p *corev1.PersistentVolumeClaim) {
 			p.Annotations[naming.AnnotationReplacing], p.DeletionTimestamp = "2", &now
 		}, false},
@@ -198,8 +216,13 @@ func TestLostVolumes(t *testing.T) {
 			}
 			var want []manager.Cause
 			if test.lost {
-				want = []manager.Cause{{Reason: v1alpha1.ReasonWaitingForVolume, Message: "volume claim data-demo-store-1 is gone or has lost its volume, " +
-					"and with it the data of demo-store-1; restore both before you wake the cluster"}}
+				want = []manager.Cause{
+					{
+						Reason: v1alpha1.ReasonWaitingForVolume,
+						Message: "volume claim data-demo-store-1 is gone or has lost its volume, " +
+							"and with it the data of demo-store-1; restore both before you wake the cluster",
+					},
+				}
 			}
 			m, c := suspension.NewManager(f.Controls), f.Observe(cc, nil)
 			r, err := m.Sync(t.Context(), c)
@@ -234,7 +257,9 @@ func TestMembersAreRemembered(t *testing.T) {
 	cc.Spec.Suspend, cc.Spec.PD.Replicas, cc.Spec.Store.Replicas, cc.Spec.PD.Image = false, 3, 3, "pd:2"
 	c := f.Observe(cc, nil)
 	c.LauncherImage = "launcher:2"
-	for _, m := range []manager.Manager{pd.NewMemberManager(f.Controls), store.NewMemberManager(f.Controls), proxy.NewMemberManager(f.Controls)} {
+	for _, m := range []manager.Manager{
+		pd.NewMemberManager(f.Controls), store.NewMemberManager(f.Controls), proxy.NewMemberManager(f.Controls),
+	} {
 		_, err := m.Sync(t.Context(), c)
 		require.NoError(t, err)
 	}
@@ -271,7 +296,12 @@ func TestDeletedClaim(t *testing.T) {
 	assert.False(t, suspension.IsDue(c))
 	r, err := suspension.NewManager(f.Controls).Sync(t.Context(), c)
 	require.NoError(t, err)
-	assert.Equal(t, []manager.Cause{{Reason: v1alpha1.ReasonSuspended, Message: "waiting to suspend the cluster: volume claim data-demo-store-1 has been deleted, " +
-		"so its data would be lost with pod demo-store-1; the member must be replaced first"}}, r.Waits)
+	assert.Equal(t, []manager.Cause{
+		{
+			Reason: v1alpha1.ReasonSuspended,
+			Message: "waiting to suspend the cluster: volume claim data-demo-store-1 has been deleted, " +
+				"so its data would be lost with pod demo-store-1; the member must be replaced first",
+		},
+	}, r.Waits)
 	assert.Empty(t, f.Writes())
 }

@@ -21,7 +21,9 @@ import (
 
 // growClaims grows a component's claims, and the template for new ones, to the size in the spec. It reports
 // what is still smaller.
-func (m *Manager) growClaims(ctx context.Context, c *observed.Cluster, set *observed.MemberSet, r *manager.Result) error {
+func (m *Manager) growClaims(
+	ctx context.Context, c *observed.Cluster, set *observed.MemberSet, r *manager.Result,
+) error {
 	want := c.DesiredVolumeSize(set)
 	var errs []error
 	growing, refused, unbound := 0, false, ""
@@ -44,7 +46,9 @@ func (m *Manager) growClaims(ctx context.Context, c *observed.Cluster, set *obse
 		if why == "" {
 			err = m.controls.PVCControl.Resize(ctx, claim, want)
 			if apierrors.IsForbidden(err) || apierrors.IsInvalid(err) {
-				why = fmt.Sprintf("volume claim %s cannot grow; raise the quota, allow expansion in the StorageClass, or restore the old size: %v", claim.Name, err)
+				why = fmt.Sprintf("volume claim %s cannot grow; "+
+					"raise the quota, allow expansion in the StorageClass, or restore the old size: %v",
+					claim.Name, err)
 				r.Requeue(refusedRetryDelay) // raising a quota triggers no sync
 			}
 		}
@@ -61,13 +65,17 @@ func (m *Manager) growClaims(ctx context.Context, c *observed.Cluster, set *obse
 		}
 		growing++
 	}
-	r.Merge(manager.Result{Problems: firstOnly(smaller.Problems), Waits: firstOnly(smaller.Waits), RequeueAfter: smaller.RequeueAfter})
+	r.Merge(manager.Result{
+		Problems: firstOnly(smaller.Problems), Waits: firstOnly(smaller.Waits), RequeueAfter: smaller.RequeueAfter,
+	})
 	if growing > 0 {
 		r.AddWait(v1alpha1.ReasonWaitingForVolume, "growing the %s volumes to %s", set.Component, want.String())
-		m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, EventResized, "Requested %s for %d %s volume claims", want.String(), growing, set.Component)
+		m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, EventResized,
+			"Requested %s for %d %s volume claims", want.String(), growing, set.Component)
 	}
 	if unbound != "" {
-		r.AddWait(v1alpha1.ReasonWaitingForVolume, "growing the %s volumes to %s: volume claim %s has no volume yet", set.Component, want.String(), unbound)
+		r.AddWait(v1alpha1.ReasonWaitingForVolume, "growing the %s volumes to %s: volume claim %s has no volume yet",
+			set.Component, want.String(), unbound)
 	}
 	if growing > 0 || len(errs) > 0 || refused || unbound != "" {
 		return errors.Join(errs...)
@@ -87,7 +95,9 @@ const EventResized = "Resized"
 // growClaimTemplate replaces a StatefulSet whose claim template requests less than the spec, since Kubernetes
 // does not allow changing the template. The pods keep running. The next sync creates the new StatefulSet,
 // which adopts them.
-func (m *Manager) growClaimTemplate(ctx context.Context, c *observed.Cluster, set *observed.MemberSet, want resource.Quantity, r *manager.Result) error {
+func (m *Manager) growClaimTemplate(
+	ctx context.Context, c *observed.Cluster, set *observed.MemberSet, want resource.Quantity, r *manager.Result,
+) error {
 	if set.StatefulSet == nil || len(set.StatefulSet.Spec.VolumeClaimTemplates) == 0 {
 		return nil
 	}
@@ -98,34 +108,42 @@ func (m *Manager) growClaimTemplate(ctx context.Context, c *observed.Cluster, se
 	if set.IsRollingOut() {
 		// The new StatefulSet would lose what users have set on the template, for example with kubectl
 		// rollout restart.
-		r.AddWait(v1alpha1.ReasonWaitingForVolume, "waiting to replace StatefulSet %s, so that new volumes have %s: not all of its pods run the current spec", set.StatefulSet.Name, want.String())
+		r.AddWait(v1alpha1.ReasonWaitingForVolume,
+			"waiting to replace StatefulSet %s, so that new volumes have %s: not all of its pods run the current spec",
+			set.StatefulSet.Name, want.String())
 		return nil
 	}
-	r.AddWait(v1alpha1.ReasonWaitingForVolume, "replacing StatefulSet %s, so that new volumes have %s", set.StatefulSet.Name, want.String())
+	r.AddWait(v1alpha1.ReasonWaitingForVolume, "replacing StatefulSet %s, so that new volumes have %s",
+		set.StatefulSet.Name, want.String())
 	if set.StatefulSet.DeletionTimestamp != nil {
 		return nil // already being deleted
 	}
 	if err := m.controls.StatefulSetControl.DeleteKeepingPods(ctx, set.StatefulSet); err != nil {
 		return err
 	}
-	m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, EventResized, "Replaced StatefulSet %s but not its pods, so that new volumes have %s", set.StatefulSet.Name, want.String())
+	m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, EventResized,
+		"Replaced StatefulSet %s but not its pods, so that new volumes have %s", set.StatefulSet.Name, want.String())
 	return nil
 }
 
 // reportGrowth reports a claim whose volume is still smaller than requested, and what its growth waits for or
 // why it fails.
-func reportGrowth(r *manager.Result, c *observed.Cluster, set *observed.MemberSet, m *observed.Member, want resource.Quantity) {
+func reportGrowth(
+	r *manager.Result, c *observed.Cluster, set *observed.MemberSet, m *observed.Member, want resource.Quantity,
+) {
 	claim := m.Claim
 	has := observed.ClaimSize(claim)
 	if has.Cmp(want) >= 0 {
 		return
 	}
 	refused := func(why string) {
-		r.AddProblem(v1alpha1.ReasonInvalidSpec, "volume claim %s has %s and cannot grow to %s; resolve the cause, or restore the old spec.%s.requests.storage: %s",
+		r.AddProblem(v1alpha1.ReasonInvalidSpec, "volume claim %s has %s and cannot grow to %s; "+
+			"resolve the cause, or restore the old spec.%s.requests.storage: %s",
 			claim.Name, has.String(), want.String(), set.Component, why)
 	}
 	waits := func(what string) {
-		r.AddWait(v1alpha1.ReasonWaitingForVolume, "volume claim %s is growing from %s to %s: %s", claim.Name, has.String(), want.String(), what)
+		r.AddWait(v1alpha1.ReasonWaitingForVolume, "volume claim %s is growing from %s to %s: %s",
+			claim.Name, has.String(), want.String(), what)
 	}
 	disk, fileSystem := observed.ResizeErrors(claim)
 	since, grown := observed.ResizePendingSince(claim)
@@ -145,7 +163,8 @@ func reportGrowth(r *manager.Result, c *observed.Cluster, set *observed.MemberSe
 	case !m.Pod.CreationTimestamp.After(since):
 		waits(fmt.Sprintf("the file system grows once pod %s restarts", m.Name))
 	case observed.IsPodReady(m.Pod) && c.Now.Sub(observed.ReadinessChangedAt(m.Pod)) >= observed.OnlineResizeTimeout:
-		refused(cmp.Or(fileSystem, fmt.Sprintf("the file system did not grow when pod %s mounted the larger disk; see the events of the pod", m.Name)))
+		refused(cmp.Or(fileSystem, fmt.Sprintf("the file system did not grow when pod %s mounted the larger disk; "+
+			"see the events of the pod", m.Name)))
 	default:
 		waits(fmt.Sprintf("the file system grows as pod %s starts", m.Name))
 		r.Requeue(observed.OnlineResizeTimeout)
@@ -167,7 +186,8 @@ func GrowthObstacle(c *observed.Cluster, claim *corev1.PersistentVolumeClaim) st
 		return fmt.Sprintf("volume claim %s cannot grow without a StorageClass; restore the old size", claim.Name)
 	}
 	if allowed, known := c.ExpandableClasses[*class]; known && !allowed {
-		return fmt.Sprintf("StorageClass %s of volume claim %s does not allow expansion; set allowVolumeExpansion if its driver supports that, or restore the old size", *class, claim.Name)
+		return fmt.Sprintf("StorageClass %s of volume claim %s does not allow expansion; "+
+			"set allowVolumeExpansion if its driver supports that, or restore the old size", *class, claim.Name)
 	}
 	return ""
 }

@@ -58,9 +58,14 @@ func TestGrowVolumes(t *testing.T) {
 	r, err := syncVolumes(t, f, c)
 	require.NoError(t, err)
 	assert.Empty(t, r.Problems)
-	assert.Equal(t, []string{"resize PersistentVolumeClaim data-demo-store-0", "resize PersistentVolumeClaim data-demo-store-1", "resize PersistentVolumeClaim data-demo-store-2"}, f.Writes())
+	assert.Equal(t, []string{
+		"resize PersistentVolumeClaim data-demo-store-0", "resize PersistentVolumeClaim data-demo-store-1",
+		"resize PersistentVolumeClaim data-demo-store-2",
+	}, f.Writes())
 	assert.Equal(t, "2Gi", requestedSize(f, "data-demo-store-1"))
-	assert.Equal(t, []manager.Cause{{Reason: v1alpha1.ReasonWaitingForVolume, Message: "growing the store volumes to 2Gi"}}, r.Waits, "not ready before that is done")
+	assert.Equal(t,
+		[]manager.Cause{{Reason: v1alpha1.ReasonWaitingForVolume, Message: "growing the store volumes to 2Gi"}},
+		r.Waits, "not ready before that is done")
 	assert.Equal(t, []string{"Normal Resized: Requested 2Gi for 3 store volume claims"}, f.Events.All())
 
 	f.Reset()
@@ -80,7 +85,8 @@ func TestGrowVolumes(t *testing.T) {
 }
 
 func TestGrowthObstacles(t *testing.T) {
-	forbidden := apierrors.NewForbidden(schema.GroupResource{Resource: "persistentvolumeclaims"}, "x", errors.New("only dynamically provisioned pvc can be resized"))
+	forbidden := apierrors.NewForbidden(schema.GroupResource{Resource: "persistentvolumeclaims"}, "x",
+		errors.New("only dynamically provisioned pvc can be resized"))
 	claim := func(ordinal int32, modify ...func(*corev1.PersistentVolumeClaim)) func(*FakeDependencies) {
 		return func(f *FakeDependencies) {
 			f.Add(Claim(Cluster("demo", withStoreSize("1Gi")), naming.Store, ordinal, modify...))
@@ -93,38 +99,53 @@ func TestGrowthObstacles(t *testing.T) {
 		err     string
 	}{
 		"the class does not allow it": {
-			func(f *FakeDependencies) { setExpandable(f, new(false)) }, nil,
-			"StorageClass local-storage of volume claim data-demo-store-0 does not allow expansion", "",
+			stand:   func(f *FakeDependencies) { setExpandable(f, new(false)) },
+			problem: "StorageClass local-storage of volume claim data-demo-store-0 does not allow expansion",
 		},
-		"the class does not say": {func(f *FakeDependencies) { setExpandable(f, nil) }, nil, "does not allow expansion", ""},
+		"the class does not say": {
+			stand: func(f *FakeDependencies) { setExpandable(f, nil) }, problem: "does not allow expansion",
+		},
 		"the class is not known: it is tried": {
-			func(f *FakeDependencies) { f.Claims.SetError(controltest.Resize, forbidden) }, nil,
-			"spec.store.requests.storage: volume claim data-demo-store-0 cannot grow; raise the quota, allow expansion in the StorageClass, or restore the old size", "",
+			stand: func(f *FakeDependencies) { f.Claims.SetError(controltest.Resize, forbidden) },
+			problem: "spec.store.requests.storage: volume claim data-demo-store-0 cannot grow; " +
+				"raise the quota, allow expansion in the StorageClass, or restore the old size",
 		},
 		"without a class": {
-			claim(0, func(p *corev1.PersistentVolumeClaim) { p.Spec.StorageClassName = new("") }),
-			[]string{"resize PersistentVolumeClaim data-demo-store-1", "resize PersistentVolumeClaim data-demo-store-2"},
-			"volume claim data-demo-store-0 cannot grow without a StorageClass", "",
+			stand: claim(0, func(p *corev1.PersistentVolumeClaim) { p.Spec.StorageClassName = new("") }),
+			writes: []string{
+				"resize PersistentVolumeClaim data-demo-store-1", "resize PersistentVolumeClaim data-demo-store-2",
+			},
+			problem: "volume claim data-demo-store-0 cannot grow without a StorageClass",
 		},
 		"not bound yet": {
-			claim(1, func(p *corev1.PersistentVolumeClaim) { p.Status.Phase = corev1.ClaimPending }),
-			[]string{"resize PersistentVolumeClaim data-demo-store-0", "resize PersistentVolumeClaim data-demo-store-2"}, "", "",
+			stand: claim(1, func(p *corev1.PersistentVolumeClaim) { p.Status.Phase = corev1.ClaimPending }),
+			writes: []string{
+				"resize PersistentVolumeClaim data-demo-store-0", "resize PersistentVolumeClaim data-demo-store-2",
+			},
 		},
 		"one write fails, the others are done": {
-			func(f *FakeDependencies) { f.Claims.SetError(controltest.Resize, errors.New("etcd is gone")).After(2) },
-			[]string{"resize PersistentVolumeClaim data-demo-store-0", "resize PersistentVolumeClaim data-demo-store-1"}, "", "etcd is gone",
+			stand: func(f *FakeDependencies) {
+				f.Claims.SetError(controltest.Resize, errors.New("etcd is gone")).After(2)
+			},
+			writes: []string{
+				"resize PersistentVolumeClaim data-demo-store-0", "resize PersistentVolumeClaim data-demo-store-1",
+			},
+			err: "etcd is gone",
 		},
-		"all writes fail": {func(f *FakeDependencies) { f.Claims.SetError(controltest.Resize, errors.New("etcd is gone")) }, nil, "", "etcd is gone"},
+		"all writes fail": {
+			stand: func(f *FakeDependencies) { f.Claims.SetError(controltest.Resize, errors.New("etcd is gone")) },
+			err:   "etcd is gone",
+		},
 		"a removed store's does not grow, nor one on its way out": {
-			func(f *FakeDependencies) {
+			stand: func(f *FakeDependencies) {
 				claim(2, Retired)(f)
 				claim(1, func(p *corev1.PersistentVolumeClaim) { p.DeletionTimestamp = &metav1.Time{Time: Now()} })(f)
 			},
-			[]string{"resize PersistentVolumeClaim data-demo-store-0"}, "", "",
+			writes: []string{"resize PersistentVolumeClaim data-demo-store-0"},
 		},
 		"those that are greater stay": {
-			func(f *FakeDependencies) { claim(0, OfSize("5Gi"))(f); claim(1, OfSize("2048Mi"))(f) },
-			[]string{"resize PersistentVolumeClaim data-demo-store-2"}, "", "",
+			stand:  func(f *FakeDependencies) { claim(0, OfSize("5Gi"))(f); claim(1, OfSize("2048Mi"))(f) },
+			writes: []string{"resize PersistentVolumeClaim data-demo-store-2"},
 		},
 	}
 	for name, test := range tests {
@@ -149,7 +170,8 @@ func TestGrowthObstacles(t *testing.T) {
 					assert.Equal(t, v1alpha1.ReasonInvalidSpec, r.Problems[0].Reason)
 					assert.Contains(t, r.Problems[0].Message, test.problem)
 				}
-				assert.Equal(t, strings.Contains(test.problem, "quota"), r.RequeueAfter > 0, "nothing tells of a quota that was raised")
+				assert.Equal(t, strings.Contains(test.problem, "quota"), r.RequeueAfter > 0,
+					"nothing tells of a quota that was raised")
 				if len(test.writes) == 0 {
 					assert.Empty(t, f.Events.All(), "nothing grew")
 				}
@@ -186,23 +208,36 @@ func TestTerminatingStatefulSetIsAwaited(t *testing.T) {
 	r, err := syncVolumes(t, f, Cluster("demo", Bootstrapped, withStoreSize("2Gi")))
 	require.NoError(t, err)
 	assert.Empty(t, f.Writes())
-	assert.Equal(t, []manager.Cause{{Reason: v1alpha1.ReasonWaitingForVolume, Message: "replacing StatefulSet demo-store, so that new volumes have 2Gi"}}, r.Waits)
+	assert.Equal(t, []manager.Cause{{
+		Reason:  v1alpha1.ReasonWaitingForVolume,
+		Message: "replacing StatefulSet demo-store, so that new volumes have 2Gi",
+	}}, r.Waits)
 }
 
 // The actual size of a volume counts, not the requested one. The obstacle is reported only once.
 func TestReportGrowth(t *testing.T) {
-	condition := func(kind corev1.PersistentVolumeClaimConditionType, ago time.Duration) func(*corev1.PersistentVolumeClaim) {
+	condition := func(
+		kind corev1.PersistentVolumeClaimConditionType, ago time.Duration,
+	) func(*corev1.PersistentVolumeClaim) {
 		return func(p *corev1.PersistentVolumeClaim) {
-			p.Status.Conditions = append(p.Status.Conditions, corev1.PersistentVolumeClaimCondition{Type: kind, Status: corev1.ConditionTrue,
-				LastTransitionTime: metav1.NewTime(Now().Add(-ago)), Message: "the driver's words"})
+			p.Status.Conditions = append(p.Status.Conditions, corev1.PersistentVolumeClaimCondition{
+				Type: kind, Status: corev1.ConditionTrue,
+				LastTransitionTime: metav1.NewTime(Now().Add(-ago)), Message: "the driver's words",
+			})
 		}
 	}
 	status := func(s corev1.ClaimResourceStatus) func(*corev1.PersistentVolumeClaim) {
 		return func(p *corev1.PersistentVolumeClaim) {
-			p.Status.AllocatedResourceStatuses = map[corev1.ResourceName]corev1.ClaimResourceStatus{corev1.ResourceStorage: s}
+			p.Status.AllocatedResourceStatuses = map[corev1.ResourceName]corev1.ClaimResourceStatus{
+				corev1.ResourceStorage: s,
+			}
 		}
 	}
-	const disk, node, pending = corev1.PersistentVolumeClaimControllerResizeError, corev1.PersistentVolumeClaimNodeResizeError, corev1.PersistentVolumeClaimFileSystemResizePending
+	const (
+		disk    = corev1.PersistentVolumeClaimControllerResizeError
+		node    = corev1.PersistentVolumeClaimNodeResizeError
+		pending = corev1.PersistentVolumeClaimFileSystemResizePending
+	)
 	type claims = []func(*corev1.PersistentVolumeClaim)
 	tests := map[string]struct {
 		claim   claims
@@ -211,16 +246,42 @@ func TestReportGrowth(t *testing.T) {
 		problem string
 		again   time.Duration
 	}{
-		"nothing is said":                    {nil, time.Hour, "waiting for the storage driver", "", 0},
-		"the disk cannot grow":               {claims{condition(disk, time.Hour)}, time.Hour, "", "ControllerResizeError: the driver's words", 0},
-		"the disk will never grow":           {claims{status(corev1.PersistentVolumeClaimControllerResizeInfeasible)}, time.Hour, "", "ControllerResizeInfeasible", 0},
-		"the file system will never grow":    {claims{status(corev1.PersistentVolumeClaimNodeResizeInfeasible)}, time.Hour, "", "NodeResizeInfeasible", 0},
-		"the file system may grow in use":    {claims{condition(pending, 30*time.Second)}, time.Hour, "waiting for the file system", "", 90 * time.Second},
-		"it does not":                        {claims{condition(pending, time.Hour)}, 2 * time.Hour, "the file system grows once pod demo-store-0 restarts", "", 0},
-		"it cannot, in use":                  {claims{condition(pending, time.Hour), condition(node, time.Hour)}, 2 * time.Hour, "the file system grows once pod demo-store-0 restarts", "", 0},
-		"it did not with a restart":          {claims{condition(pending, time.Hour)}, 30 * time.Minute, "", "see the events of the pod", 0},
-		"it cannot, even when mounted anew":  {claims{condition(pending, time.Hour), condition(node, time.Hour)}, 30 * time.Minute, "", "NodeResizeError: the driver's words", 0},
-		"its pod has restarted a moment ago": {claims{condition(pending, time.Hour)}, time.Minute, "the file system grows as pod demo-store-0 starts", "", 2 * time.Minute},
+		"nothing is said": {pod: time.Hour, waits: "waiting for the storage driver"},
+		"the disk cannot grow": {
+			claim: claims{condition(disk, time.Hour)}, pod: time.Hour,
+			problem: "ControllerResizeError: the driver's words",
+		},
+		"the disk will never grow": {
+			claim: claims{status(corev1.PersistentVolumeClaimControllerResizeInfeasible)}, pod: time.Hour,
+			problem: "ControllerResizeInfeasible",
+		},
+		"the file system will never grow": {
+			claim: claims{status(corev1.PersistentVolumeClaimNodeResizeInfeasible)}, pod: time.Hour,
+			problem: "NodeResizeInfeasible",
+		},
+		"the file system may grow in use": {
+			claim: claims{condition(pending, 30*time.Second)}, pod: time.Hour, waits: "waiting for the file system",
+			again: 90 * time.Second,
+		},
+		"it does not": {
+			claim: claims{condition(pending, time.Hour)}, pod: 2 * time.Hour,
+			waits: "the file system grows once pod demo-store-0 restarts",
+		},
+		"it cannot, in use": {
+			claim: claims{condition(pending, time.Hour), condition(node, time.Hour)}, pod: 2 * time.Hour,
+			waits: "the file system grows once pod demo-store-0 restarts",
+		},
+		"it did not with a restart": {
+			claim: claims{condition(pending, time.Hour)}, pod: 30 * time.Minute, problem: "see the events of the pod",
+		},
+		"it cannot, even when mounted anew": {
+			claim: claims{condition(pending, time.Hour), condition(node, time.Hour)}, pod: 30 * time.Minute,
+			problem: "NodeResizeError: the driver's words",
+		},
+		"its pod has restarted a moment ago": {
+			claim: claims{condition(pending, time.Hour)}, pod: time.Minute,
+			waits: "the file system grows as pod demo-store-0 starts", again: 2 * time.Minute,
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -239,12 +300,16 @@ func TestReportGrowth(t *testing.T) {
 			if test.problem != "" {
 				require.Len(t, r.Problems, 1)
 				assert.Empty(t, r.Waits)
-				assert.Contains(t, r.Problems[0].Message, "volume claim data-demo-store-0 has 1Gi and cannot grow to 2Gi")
+				assert.Contains(t, r.Problems[0].Message,
+					"volume claim data-demo-store-0 has 1Gi and cannot grow to 2Gi")
 				assert.Contains(t, r.Problems[0].Message, test.problem)
 				return
 			}
 			assert.Empty(t, r.Problems)
-			assert.Equal(t, []manager.Cause{{Reason: v1alpha1.ReasonWaitingForVolume, Message: "volume claim data-demo-store-0 is growing from 1Gi to 2Gi: " + test.waits}}, r.Waits)
+			assert.Equal(t, []manager.Cause{{
+				Reason:  v1alpha1.ReasonWaitingForVolume,
+				Message: "volume claim data-demo-store-0 is growing from 1Gi to 2Gi: " + test.waits,
+			}}, r.Waits)
 		})
 	}
 }

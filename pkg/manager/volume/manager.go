@@ -94,14 +94,17 @@ func ClaimDeletedWithCluster(c *observed.Cluster) string {
 // reportLeftoverClaim reports a claim that waits for a volume of a storage class that the spec no longer asks
 // for. A former cluster with the same name left it, and a StatefulSet does not change existing claims.
 func reportLeftoverClaim(r *manager.Result, c *observed.Cluster, set *observed.MemberSet) {
-	if set.StatefulSet == nil || len(set.StatefulSet.Spec.VolumeClaimTemplates) == 0 || set.StatefulSet.Spec.VolumeClaimTemplates[0].Spec.StorageClassName == nil {
+	if set.StatefulSet == nil || len(set.StatefulSet.Spec.VolumeClaimTemplates) == 0 ||
+		set.StatefulSet.Spec.VolumeClaimTemplates[0].Spec.StorageClassName == nil {
 		return
 	}
 	want := *set.StatefulSet.Spec.VolumeClaimTemplates[0].Spec.StorageClassName
 	for _, member := range set.WithClaims() {
 		claim := member.Claim
-		if class := claim.Spec.StorageClassName; claim.Spec.VolumeName == "" && class != nil && *class != want && !member.ClaimTerminating() && !member.IsRetired() {
-			r.AddProblem(v1alpha1.ReasonWaitingForVolume, "volume claim %s of a former cluster waits for a volume of StorageClass %q, but spec.%s asks for %q; delete the claim: kubectl -n %s delete pvc %s",
+		if class := claim.Spec.StorageClassName; claim.Spec.VolumeName == "" && class != nil && *class != want &&
+			!member.ClaimTerminating() && !member.IsRetired() {
+			r.AddProblem(v1alpha1.ReasonWaitingForVolume, "volume claim %s of a former cluster waits for a volume of "+
+				"StorageClass %q, but spec.%s asks for %q; delete the claim: kubectl -n %s delete pvc %s",
 				claim.Name, *class, set.Component, want, claim.Namespace, claim.Name)
 			return
 		}
@@ -125,8 +128,8 @@ func ShouldReclaim(c *observed.Cluster, set *observed.MemberSet, m *observed.Mem
 	return c.Object.Spec.EnablePVReclaim || m.Ordinal < want
 }
 
-// isRemovedFromPD reports whether PD has confirmed that the member of a retired claim is removed. A removal is final, so
-// an old answer is as good as a new one.
+// isRemovedFromPD reports whether PD has confirmed that the member of a retired claim is removed. A removal is final,
+// so an old answer is as good as a new one.
 func isRemovedFromPD(c *observed.Cluster, component naming.Component, m *observed.Member) bool {
 	if c.PDState == nil {
 		return false
@@ -142,7 +145,8 @@ func isRemovedFromPD(c *observed.Cluster, component naming.Component, m *observe
 		s := c.PDState.Store(id)
 		return s != nil && s.State == pdapi.Tombstone
 	}
-	return m.PD == nil && len(c.PDState.Members) > 0 && !slices.ContainsFunc(c.PDState.Members, func(x pdapi.Member) bool { return x.ID == id })
+	return m.PD == nil && len(c.PDState.Members) > 0 &&
+		!slices.ContainsFunc(c.PDState.Members, func(x pdapi.Member) bool { return x.ID == id })
 }
 
 func (m *Manager) deleteClaim(ctx context.Context, c *observed.Cluster, claim *corev1.PersistentVolumeClaim) error {
@@ -168,8 +172,11 @@ func DecideMetadata(c *v1alpha1.CellCluster, claim *corev1.PersistentVolumeClaim
 // DecideOwners returns the owners that a claim should have, and whether they differ from the current ones.
 // With whenDeleted: Delete, the CellCluster owns the claim rather than the StatefulSet: deleting the
 // StatefulSet by hand must not delete the data. A new cluster owns the
-// claims of an earlier cluster only after its bootstrap: until then, the new cluster may not be protected from deletion.
-func DecideOwners(c *v1alpha1.CellCluster, claim *corev1.PersistentVolumeClaim) (owners []metav1.OwnerReference, change bool) {
+// claims of an earlier cluster only after its bootstrap: until then, the new cluster may not be protected from
+// deletion.
+func DecideOwners(
+	c *v1alpha1.CellCluster, claim *corev1.PersistentVolumeClaim,
+) (owners []metav1.OwnerReference, change bool) {
 	want := c.Spec.PersistentVolumeClaimRetentionPolicy.WhenDeleted == v1alpha1.DeleteClaims
 	owners = []metav1.OwnerReference{}
 	owned := false
@@ -186,7 +193,9 @@ func DecideOwners(c *v1alpha1.CellCluster, claim *corev1.PersistentVolumeClaim) 
 	}
 	if want && !owned && (c.Status.Bootstrapped || claim.Labels[naming.LabelClusterID] == "") {
 		gvk := v1alpha1.GVK()
-		owners = append(owners, metav1.OwnerReference{APIVersion: gvk.GroupVersion().String(), Kind: gvk.Kind, Name: c.Name, UID: c.UID})
+		owners = append(owners, metav1.OwnerReference{
+			APIVersion: gvk.GroupVersion().String(), Kind: gvk.Kind, Name: c.Name, UID: c.UID,
+		})
 		return owners, true
 	}
 	return owners, len(owners) != len(claim.OwnerReferences)
@@ -194,7 +203,9 @@ func DecideOwners(c *v1alpha1.CellCluster, claim *corev1.PersistentVolumeClaim) 
 
 // ShouldSetReclaimPolicy reports whether the reclaim policy of a claim's volume must change. volume is nil if
 // there is none yet or the operator may not read it.
-func ShouldSetReclaimPolicy(c *v1alpha1.CellCluster, claim *corev1.PersistentVolumeClaim, volume *corev1.PersistentVolume) bool {
+func ShouldSetReclaimPolicy(
+	c *v1alpha1.CellCluster, claim *corev1.PersistentVolumeClaim, volume *corev1.PersistentVolume,
+) bool {
 	if volume == nil || volume.Spec.ClaimRef == nil || volume.Spec.ClaimRef.UID != claim.UID {
 		return false
 	}

@@ -49,23 +49,61 @@ func TestShouldReclaim(t *testing.T) {
 		used      bool // its pod still exists
 		want      bool
 	}{
-		"a tombstone's, to be reclaimed":                     {naming.Store, 3, true, 3, Retired, listRemovedStore(pdapi.Tombstone), false, true},
-		"a tombstone's, to be kept":                          {naming.Store, 3, false, 3, Retired, listRemovedStore(pdapi.Tombstone), false, false},
-		"a tombstone's, in a new store's way":                {naming.Store, 3, false, 4, Retired, listRemovedStore(pdapi.Tombstone), false, true},
-		"a tombstone's, whose pod is there":                  {naming.Store, 3, true, 3, Retired, listRemovedStore(pdapi.Tombstone), true, false},
-		"a store's that is drained":                          {naming.Store, 3, true, 3, Retired, listRemovedStore(pdapi.Down), false, false},
-		"a store's that is Up":                               {naming.Store, 3, true, 5, Retired, listRemovedStore(pdapi.Up), false, false},
-		"a store's that PD does not list":                    {naming.Store, 3, true, 3, Retired, nil, false, false},
-		"a store's while PD is silent: tombstones stay ones": {naming.Store, 3, true, 3, Retired, combine(listRemovedStore(pdapi.Tombstone), Unreachable), false, true},
-		"of a store within the set":                          {naming.Store, 2, true, 3, Retired, listRemovedStore(pdapi.Tombstone), false, false},
-		"not set aside":                                      {naming.Store, 3, true, 3, nil, listRemovedStore(pdapi.Tombstone), false, false},
-		"set aside for who knows":                            {naming.Store, 3, true, 3, retiredWithID("x"), listRemovedStore(pdapi.Tombstone), false, false},
-		"a removed PD's":                                     {naming.PD, 3, true, 3, Retired, nil, false, true},
-		"a removed PD's, to be kept":                         {naming.PD, 3, false, 3, Retired, nil, false, false},
-		"a removed PD's, in a new one's way":                 {naming.PD, 3, false, 5, Retired, nil, false, true},
-		"a PD's that is still a member":                      {naming.PD, 3, true, 3, Retired, member(7, 3), false, false},
-		"a PD's whose address is still listed":               {naming.PD, 3, true, 3, Retired, member(8, 3), false, false},
-		"a PD's while nobody names members":                  {naming.PD, 3, true, 3, Retired, unknown, false, false},
+		"a tombstone's, to be reclaimed": {
+			component: naming.Store, ordinal: 3, reclaim: true, wanted: 3, claim: Retired,
+			state: listRemovedStore(pdapi.Tombstone), want: true,
+		},
+		"a tombstone's, to be kept": {
+			component: naming.Store, ordinal: 3, wanted: 3, claim: Retired, state: listRemovedStore(pdapi.Tombstone),
+		},
+		"a tombstone's, in a new store's way": {
+			component: naming.Store, ordinal: 3, wanted: 4, claim: Retired, state: listRemovedStore(pdapi.Tombstone),
+			want: true,
+		},
+		"a tombstone's, whose pod is there": {
+			component: naming.Store, ordinal: 3, reclaim: true, wanted: 3, claim: Retired,
+			state: listRemovedStore(pdapi.Tombstone), used: true,
+		},
+		"a store's that is drained": {
+			component: naming.Store, ordinal: 3, reclaim: true, wanted: 3, claim: Retired,
+			state: listRemovedStore(pdapi.Down),
+		},
+		"a store's that is Up": {
+			component: naming.Store, ordinal: 3, reclaim: true, wanted: 5, claim: Retired,
+			state: listRemovedStore(pdapi.Up),
+		},
+		"a store's that PD does not list": {
+			component: naming.Store, ordinal: 3, reclaim: true, wanted: 3, claim: Retired,
+		},
+		"a store's while PD is silent: tombstones stay ones": {
+			component: naming.Store, ordinal: 3, reclaim: true, wanted: 3, claim: Retired,
+			state: combine(listRemovedStore(pdapi.Tombstone), Unreachable), want: true,
+		},
+		"of a store within the set": {
+			component: naming.Store, ordinal: 2, reclaim: true, wanted: 3, claim: Retired,
+			state: listRemovedStore(pdapi.Tombstone),
+		},
+		"not set aside": {
+			component: naming.Store, ordinal: 3, reclaim: true, wanted: 3, state: listRemovedStore(pdapi.Tombstone),
+		},
+		"set aside for who knows": {
+			component: naming.Store, ordinal: 3, reclaim: true, wanted: 3, claim: retiredWithID("x"),
+			state: listRemovedStore(pdapi.Tombstone),
+		},
+		"a removed PD's": {
+			component: naming.PD, ordinal: 3, reclaim: true, wanted: 3, claim: Retired, want: true,
+		},
+		"a removed PD's, to be kept":         {component: naming.PD, ordinal: 3, wanted: 3, claim: Retired},
+		"a removed PD's, in a new one's way": {component: naming.PD, ordinal: 3, wanted: 5, claim: Retired, want: true},
+		"a PD's that is still a member": {
+			component: naming.PD, ordinal: 3, reclaim: true, wanted: 3, claim: Retired, state: member(7, 3),
+		},
+		"a PD's whose address is still listed": {
+			component: naming.PD, ordinal: 3, reclaim: true, wanted: 3, claim: Retired, state: member(8, 3),
+		},
+		"a PD's while nobody names members": {
+			component: naming.PD, ordinal: 3, reclaim: true, wanted: 3, claim: Retired, state: unknown,
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -87,7 +125,8 @@ func TestShouldReclaim(t *testing.T) {
 				modify = append(modify, test.state)
 			}
 			state := PDState(cc, modify...)
-			cc.Spec.EnablePVReclaim, cc.Spec.Store.Replicas, cc.Spec.PD.Replicas = test.reclaim, test.wanted, test.wanted
+			cc.Spec.EnablePVReclaim, cc.Spec.Store.Replicas, cc.Spec.PD.Replicas = test.reclaim,
+				test.wanted, test.wanted
 			c := f.Observe(cc, state)
 			set := &c.Store
 			if test.component == naming.PD {
@@ -144,7 +183,8 @@ func TestDecideOwners(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			c.Spec.PersistentVolumeClaimRetentionPolicy.WhenDeleted = test.policy
-			owners, change := volume.DecideOwners(c, Claim(c, naming.Store, 0, func(p *corev1.PersistentVolumeClaim) { p.OwnerReferences = test.have }))
+			owners, change := volume.DecideOwners(c,
+				Claim(c, naming.Store, 0, func(p *corev1.PersistentVolumeClaim) { p.OwnerReferences = test.have }))
 			assert.Equal(t, test.change, change)
 			if change {
 				assert.Equal(t, test.want, owners)
@@ -153,8 +193,8 @@ func TestDecideOwners(t *testing.T) {
 	}
 }
 
-// Nothing protects a cluster from deletion before its bootstrap is recorded. So a recreated cluster, which may be suspended
-// for long, must not take the data of the former one along.
+// Nothing protects a cluster from deletion before its bootstrap is recorded. So a recreated cluster, which may be
+// suspended for long, must not take the data of the former one along.
 func TestFormerDataIsNotOwnedBeforeBootstrap(t *testing.T) {
 	c := Cluster("demo")
 	c.Spec.PersistentVolumeClaimRetentionPolicy.WhenDeleted = v1alpha1.DeleteClaims
@@ -175,7 +215,8 @@ func TestClaimsAreKeptFromArgoCD(t *testing.T) {
 		f.Reset()
 		require.NoError(t, volume.NewManager(f.Controls).ApplyRetention(t.Context(), f.Observe(c, nil)))
 		assert.Equal(t, want, f.Writes())
-		assert.Equal(t, "Prune=false,Delete=false", f.Claims.Get(Namespace, "data-demo-store-1").Annotations["argocd.argoproj.io/sync-options"])
+		assert.Equal(t, "Prune=false,Delete=false",
+			f.Claims.Get(Namespace, "data-demo-store-1").Annotations["argocd.argoproj.io/sync-options"])
 	}
 }
 
@@ -185,17 +226,26 @@ func TestShouldSetReclaimPolicy(t *testing.T) {
 	claim := Claim(c, naming.Store, 0)
 	claim.UID = "claim"
 	volumeOf := func(policy corev1.PersistentVolumeReclaimPolicy, uid types.UID) *corev1.PersistentVolume {
-		return &corev1.PersistentVolume{Spec: corev1.PersistentVolumeSpec{PersistentVolumeReclaimPolicy: policy, ClaimRef: &corev1.ObjectReference{UID: uid}}}
+		return &corev1.PersistentVolume{
+			Spec: corev1.PersistentVolumeSpec{
+				PersistentVolumeReclaimPolicy: policy, ClaimRef: &corev1.ObjectReference{UID: uid},
+			},
+		}
 	}
 	tests := map[string]struct {
 		volume *corev1.PersistentVolume
 		want   bool
 	}{
-		"none, or not to be read":    {nil, false},
-		"as wanted":                  {volumeOf(corev1.PersistentVolumeReclaimRetain, "claim"), false},
-		"another policy":             {volumeOf(corev1.PersistentVolumeReclaimDelete, "claim"), true},
-		"another claim's by now":     {volumeOf(corev1.PersistentVolumeReclaimDelete, "other"), false},
-		"a volume that is not bound": {&corev1.PersistentVolume{Spec: corev1.PersistentVolumeSpec{PersistentVolumeReclaimPolicy: corev1.PersistentVolumeReclaimDelete}}, false},
+		"none, or not to be read": {nil, false},
+		"as wanted":               {volumeOf(corev1.PersistentVolumeReclaimRetain, "claim"), false},
+		"another policy":          {volumeOf(corev1.PersistentVolumeReclaimDelete, "claim"), true},
+		"another claim's by now":  {volumeOf(corev1.PersistentVolumeReclaimDelete, "other"), false},
+		"a volume that is not bound": {
+			&corev1.PersistentVolume{
+				Spec: corev1.PersistentVolumeSpec{PersistentVolumeReclaimPolicy: corev1.PersistentVolumeReclaimDelete},
+			},
+			false,
+		},
 	}
 	for name, test := range tests {
 		assert.Equal(t, test.want, volume.ShouldSetReclaimPolicy(c, claim, test.volume), name)
@@ -222,10 +272,16 @@ func TestReportLeftoverClaim(t *testing.T) {
 		claim func(*corev1.PersistentVolumeClaim)
 		want  bool
 	}{
-		"another class":            {waits, true},
-		"another class, and bound": {func(p *corev1.PersistentVolumeClaim) { p.Spec.StorageClassName = new("former") }, false},
-		"the same class":           {func(p *corev1.PersistentVolumeClaim) { waits(p); p.Spec.StorageClassName = new("local-storage") }, false},
-		"it goes":                  {func(p *corev1.PersistentVolumeClaim) { waits(p); p.DeletionTimestamp = &metav1.Time{Time: Now()} }, false},
+		"another class": {waits, true},
+		"another class, and bound": {
+			func(p *corev1.PersistentVolumeClaim) { p.Spec.StorageClassName = new("former") }, false,
+		},
+		"the same class": {
+			func(p *corev1.PersistentVolumeClaim) { waits(p); p.Spec.StorageClassName = new("local-storage") }, false,
+		},
+		"it goes": {
+			func(p *corev1.PersistentVolumeClaim) { waits(p); p.DeletionTimestamp = &metav1.Time{Time: Now()} }, false,
+		},
 		"that of a removed member": {func(p *corev1.PersistentVolumeClaim) { waits(p); Retired(p) }, false},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -25,7 +25,9 @@ func recordAnswers(b *testing.B) recordedAnswers {
 	pd := pdsim.New(pdsim.Config{Members: []string{"demo-pd-0", "demo-pd-1", "demo-pd-2"}, KeepCalls: -1})
 	for i := range 3 {
 		name := fmt.Sprintf("demo-store-%d.demo-store-peer.cell.svc", i)
-		if _, err := pd.AddStore(pdsim.Store{Address: name + ":10800", ClientAddress: name + ":6370", Zone: "zone-1", Rack: "node-1"}); err != nil {
+		if _, err := pd.AddStore(pdsim.Store{
+			Address: name + ":10800", ClientAddress: name + ":6370", Zone: "zone-1", Rack: "node-1",
+		}); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -50,7 +52,9 @@ func recordAnswers(b *testing.B) recordedAnswers {
 }
 
 func (r recordedAnswers) RoundTrip(req *http.Request) (*http.Response, error) {
-	return &http.Response{StatusCode: 200, Header: http.Header{}, Body: io.NopCloser(bytes.NewReader(r[req.URL.Path]))}, nil
+	return &http.Response{
+		StatusCode: 200, Header: http.Header{}, Body: io.NopCloser(bytes.NewReader(r[req.URL.Path])),
+	}, nil
 }
 
 func endpointsOf(i int) []string {

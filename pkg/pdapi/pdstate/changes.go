@@ -36,7 +36,9 @@ const (
 	Emptiness
 )
 
-var changeNames = []string{"first answer", "reachability", "leader", "bootstrap", "members", "stores", "heartbeats", "replicas", "emptiness"}
+var changeNames = []string{
+	"first answer", "reachability", "leader", "bootstrap", "members", "stores", "heartbeats", "replicas", "emptiness",
+}
 
 // String lists the reasons, or returns "none".
 func (c Change) String() string {
@@ -87,7 +89,8 @@ func (c *Change) addIf(reason Change, changed bool) {
 }
 
 func equalMembers(a, b pdapi.Member) bool {
-	return a.ID == b.ID && a.ClusterID == b.ClusterID && a.Name == b.Name && slices.Equal(a.PeerURLs, b.PeerURLs) && slices.Equal(a.ClientURLs, b.ClientURLs)
+	return a.ID == b.ID && a.ClusterID == b.ClusterID && a.Name == b.Name && slices.Equal(a.PeerURLs, b.PeerURLs) &&
+		slices.Equal(a.ClientURLs, b.ClientURLs)
 }
 
 func storeChanges(before, after *Snapshot) Change {
@@ -97,7 +100,8 @@ func storeChanges(before, after *Snapshot) Change {
 	var c Change
 	for i := range after.Stores {
 		a, b := &before.Stores[i], &after.Stores[i]
-		c.addIf(StoreSet, a.ID != b.ID || a.State != b.State || a.Address != b.Address || a.ClientAddress != b.ClientAddress || hasRestarted(a, b))
+		c.addIf(StoreSet, a.ID != b.ID || a.State != b.State || a.Address != b.Address ||
+			a.ClientAddress != b.ClientAddress || hasRestarted(a, b))
 		c.addIf(Heartbeats, before.Freshness(a) != after.Freshness(b))
 		c.addIf(Emptiness, (a.CellCount == 0) != (b.CellCount == 0) || (a.LeaderCount == 0) != (b.LeaderCount == 0))
 	}
@@ -115,7 +119,8 @@ func cellChanges(before, after *Snapshot) Change {
 	}
 	var c Change
 	a, b := countCells(before), countCells(after)
-	c.addIf(Replicas, a.missing != b.missing || a.pending != b.pending || a.down != b.down || a.leaderless != b.leaderless)
+	c.addIf(Replicas,
+		a.missing != b.missing || a.pending != b.pending || a.down != b.down || a.leaderless != b.leaderless)
 	c.addIf(Emptiness, !slices.Equal(a.holding, b.holding) || !slices.Equal(a.leading, b.leading))
 	return c
 }
@@ -151,8 +156,8 @@ func countCells(s *Snapshot) cellCounts {
 	return n
 }
 
-// recentIDs remembers some of the IDs that were added last, none of which may be 0. It saves most searches, since thousands
-// of cells are on few stores.
+// recentIDs remembers some of the IDs that were added last, none of which may be 0. It saves most searches, since
+// thousands of cells are on few stores.
 type recentIDs [64]uint64
 
 // add reports whether an ID may be new.

@@ -18,12 +18,17 @@ var t0 = time.Date(2026, 11, 21, 8, 0, 0, 0, time.UTC)
 // healthySnapshot returns a new snapshot of an idle cluster with three stores and two cells.
 func healthySnapshot() *Snapshot {
 	store := func(id uint64) pdapi.Store {
-		return pdapi.Store{ID: id, Address: "a:1", ClientAddress: "a:2", Capacity: 100, Available: 90, CellCount: 2, LeaderCount: 1,
-			StartTime: t0.Add(-time.Hour), LastHeartbeat: t0.Add(-3 * time.Second), ObservedAt: t0}
+		return pdapi.Store{
+			ID: id, Address: "a:1", ClientAddress: "a:2", Capacity: 100, Available: 90, CellCount: 2, LeaderCount: 1,
+			StartTime: t0.Add(-time.Hour), LastHeartbeat: t0.Add(-3 * time.Second), ObservedAt: t0,
+		}
 	}
 	cell := func(id uint64, leader uint64) pdapi.Cell {
-		return pdapi.Cell{ID: id, ConfVer: 3, Peers: []pdapi.Peer{{ID: id + 1, StoreID: 1}, {ID: id + 2, StoreID: 2}, {ID: id + 3, StoreID: 3}},
-			Leader: &pdapi.Peer{ID: id + leader, StoreID: leader}}
+		return pdapi.Cell{
+			ID: id, ConfVer: 3,
+			Peers:  []pdapi.Peer{{ID: id + 1, StoreID: 1}, {ID: id + 2, StoreID: 2}, {ID: id + 3, StoreID: 3}},
+			Leader: &pdapi.Peer{ID: id + leader, StoreID: leader},
+		}
 	}
 	return &Snapshot{
 		At: t0, CellsAt: t0, MembersAt: t0,
@@ -58,69 +63,132 @@ func TestChanges(t *testing.T) {
 		before, after func(*Snapshot)
 		want          Change
 	}{
-		{"nothing", nil, nil, 0},
-		{"a newly elected leader of whom nobody is heard", unheard(10 * time.Second), unheard(12 * time.Second), 0},
-		{"the same, when it has led for long", unheard(19 * time.Second), unheard(21 * time.Second), Heartbeats},
-		{"an answer after a standstill", nil, func(s *Snapshot) { s.At = t0.Add(DefaultMaxAge + time.Minute) }, Reachability},
-		{"the same, ever after", unheard(21 * time.Second), unheard(23 * time.Second), 0},
-		{"figures that move by themselves", nil, func(s *Snapshot) {
-			s.At, s.CellsAt, s.MembersAt = t0.Add(time.Minute), t0.Add(time.Minute), t0.Add(time.Minute)
-			for i := range s.Stores {
-				st := &s.Stores[i]
-				st.LastHeartbeat, st.ObservedAt = t0.Add(58*time.Second), t0.Add(time.Minute)
-				st.Available, st.UsedSize, st.CellCount, st.LeaderCount, st.SendingSnapCount, st.Busy = 1, 2, 50, 20, 3, true
-			}
-			s.System.CellCount, s.System.OperatorCount, s.System.StorageAvailable = 50, 4, 1
-			s.Cells[0].ConfVer, s.Cells[0].CellVer = 9, 9
-			s.Cells = append(s.Cells, s.Cells[0]) // a split
-			s.Cells[2].ID = 30
-		}, 0},
-		{"became unreachable", nil, fail(unreachable), Reachability},
-		{"still unreachable", fail(unreachable), fail(unreachable), 0},
-		{"unreachable, then without a leader", fail(unreachable), fail(noLeader), Reachability},
-		{"back again", fail(noLeader), nil, Reachability},
-		{"members are seen though nobody leads", fail(noLeader), func(s *Snapshot) { fail(noLeader)(s); s.Members = s.Members[:1] }, MemberSet},
-		{"another leader", nil, func(s *Snapshot) { s.LeaderEndpoint = "http://pd-1:2379" }, Leader},
-		{"bootstrapped", func(s *Snapshot) { s.System.AlreadyBootstrapped = false }, nil, Bootstrap},
-		{"replica count", nil, func(s *Snapshot) { s.System.MaxReplicas = 5; s.CellsAt = time.Time{} }, Bootstrap},
-		{"member started", nil, func(s *Snapshot) { s.Members[1].Name = "pd-1" }, MemberSet},
-		{"member gone", nil, func(s *Snapshot) { s.Members = s.Members[:1] }, MemberSet},
-		{"member's URL", nil, func(s *Snapshot) { s.Members[0].ClientURLs = nil }, MemberSet},
-		{"store added", func(s *Snapshot) { s.Stores = s.Stores[:2] }, nil, StoreSet},
-		{"store replaced", func(s *Snapshot) { s.Stores[2].ID = 4 }, nil, StoreSet},
-		{"store down", nil, func(s *Snapshot) { s.Stores[1].State = pdapi.Down }, StoreSet},
-		{"store down written back", func(s *Snapshot) { s.Stores[1].State = pdapi.Down }, nil, StoreSet},
-		{"store moved", nil, func(s *Snapshot) { s.Stores[1].Address = "b:1" }, StoreSet},
-		{"store restarted", nil, func(s *Snapshot) { s.Stores[1].StartTime = t0 }, StoreSet},
-		{"heartbeat stale", nil, func(s *Snapshot) { s.Stores[1].LastHeartbeat = t0.Add(-21 * time.Second) }, Heartbeats},
-		{"heartbeat older, within the limit", nil, func(s *Snapshot) { s.Stores[1].LastHeartbeat = t0.Add(-20 * time.Second) }, 0},
-		{"heartbeat at another limit", nil, func(s *Snapshot) { s.HeartbeatLimit = 2 * time.Second }, Heartbeats},
-		{"heartbeat still stale, and older", func(s *Snapshot) { s.Stores[1].LastHeartbeat = t0.Add(-time.Minute) },
-			func(s *Snapshot) { s.Stores[1].LastHeartbeat = t0.Add(-2 * time.Minute) }, 0},
-		{"fresh leader has not heard of a store", nil, func(s *Snapshot) {
-			s.Stores[1].LastHeartbeat, s.Stores[1].StartTime = time.Time{}, time.Time{}
-		}, Heartbeats},
-		{"its statistics came back", func(s *Snapshot) {
-			st := &s.Stores[1]
-			st.LastHeartbeat, st.CellCount, st.LeaderCount = time.Time{}, 0, 0
-		}, nil, Heartbeats | Emptiness},
-		{"store led its last cell", nil, func(s *Snapshot) { s.Stores[0].LeaderCount = 0 }, Emptiness},
-		{"store emptied", nil, func(s *Snapshot) { s.Stores[0].CellCount = 0 }, Emptiness},
-		{"cells not full", nil, func(s *Snapshot) { s.System.ReplicasNotFullCellCount = 1 }, Replicas},
-		{"cell lost a peer", nil, func(s *Snapshot) { s.Cells[0].Peers = s.Cells[0].Peers[:2] }, Replicas},
-		{"peer pending", nil, func(s *Snapshot) { s.Cells[0].PendingPeers = s.Cells[0].Peers[:1] }, Replicas},
-		{"one of two pending peers ready", func(s *Snapshot) { s.Cells[0].PendingPeers = s.Cells[0].Peers[:2] },
-			func(s *Snapshot) { s.Cells[0].PendingPeers = s.Cells[0].Peers[:1] }, Replicas},
-		{"peer down", nil, func(s *Snapshot) { s.Cells[0].DownPeers = []pdapi.DownPeer{{}} }, Replicas},
-		{"peer down for longer", func(s *Snapshot) { s.Cells[0].DownPeers = []pdapi.DownPeer{{DownFor: 1}} },
-			func(s *Snapshot) { s.Cells[0].DownPeers = []pdapi.DownPeer{{DownFor: 2}} }, 0},
-		{"leader moved, both still lead", func(s *Snapshot) { s.Cells = append(s.Cells, s.Cells[0]) },
-			func(s *Snapshot) { s.Cells = append(s.Cells, s.Cells[1]) }, 0},
-		{"last leader moved away", nil, func(s *Snapshot) { s.Cells[0].Leader = s.Cells[1].Leader }, Emptiness},
-		{"cell without a leader, its store still leads", func(s *Snapshot) { s.Cells = append(s.Cells, s.Cells[0]) },
-			func(s *Snapshot) { s.Cells = append(s.Cells, s.Cells[0]); s.Cells[2].Leader = nil }, Replicas},
-		{"cells asked for", func(s *Snapshot) { s.Cells, s.CellsAt = nil, time.Time{} }, nil, Replicas},
-		{"cells no longer asked for", nil, func(s *Snapshot) { s.Cells, s.CellsAt = nil, time.Time{} }, 0},
+		{name: "nothing"},
+		{
+			name: "a newly elected leader of whom nobody is heard", before: unheard(10 * time.Second),
+			after: unheard(12 * time.Second),
+		},
+		{
+			name: "the same, when it has led for long", before: unheard(19 * time.Second),
+			after: unheard(21 * time.Second), want: Heartbeats,
+		},
+		{
+			name:  "an answer after a standstill",
+			after: func(s *Snapshot) { s.At = t0.Add(DefaultMaxAge + time.Minute) }, want: Reachability,
+		},
+		{name: "the same, ever after", before: unheard(21 * time.Second), after: unheard(23 * time.Second)},
+		{
+			name: "figures that move by themselves",
+			after: func(s *Snapshot) {
+				s.At, s.CellsAt, s.MembersAt = t0.Add(time.Minute), t0.Add(time.Minute), t0.Add(time.Minute)
+				for i := range s.Stores {
+					st := &s.Stores[i]
+					st.LastHeartbeat, st.ObservedAt = t0.Add(58*time.Second), t0.Add(time.Minute)
+					st.Available, st.UsedSize, st.CellCount, st.LeaderCount, st.SendingSnapCount, st.Busy = 1, 2,
+						50, 20, 3, true
+				}
+				s.System.CellCount, s.System.OperatorCount, s.System.StorageAvailable = 50, 4, 1
+				s.Cells[0].ConfVer, s.Cells[0].CellVer = 9, 9
+				s.Cells = append(s.Cells, s.Cells[0]) // a split
+				s.Cells[2].ID = 30
+			},
+		},
+		{name: "became unreachable", after: fail(unreachable), want: Reachability},
+		{name: "still unreachable", before: fail(unreachable), after: fail(unreachable)},
+		{
+			name: "unreachable, then without a leader", before: fail(unreachable), after: fail(noLeader),
+			want: Reachability,
+		},
+		{name: "back again", before: fail(noLeader), want: Reachability},
+		{
+			name: "members are seen though nobody leads", before: fail(noLeader),
+			after: func(s *Snapshot) { fail(noLeader)(s); s.Members = s.Members[:1] }, want: MemberSet,
+		},
+		{name: "another leader", after: func(s *Snapshot) { s.LeaderEndpoint = "http://pd-1:2379" }, want: Leader},
+		{name: "bootstrapped", before: func(s *Snapshot) { s.System.AlreadyBootstrapped = false }, want: Bootstrap},
+		{
+			name: "replica count", after: func(s *Snapshot) { s.System.MaxReplicas = 5; s.CellsAt = time.Time{} },
+			want: Bootstrap,
+		},
+		{name: "member started", after: func(s *Snapshot) { s.Members[1].Name = "pd-1" }, want: MemberSet},
+		{name: "member gone", after: func(s *Snapshot) { s.Members = s.Members[:1] }, want: MemberSet},
+		{name: "member's URL", after: func(s *Snapshot) { s.Members[0].ClientURLs = nil }, want: MemberSet},
+		{name: "store added", before: func(s *Snapshot) { s.Stores = s.Stores[:2] }, want: StoreSet},
+		{name: "store replaced", before: func(s *Snapshot) { s.Stores[2].ID = 4 }, want: StoreSet},
+		{name: "store down", after: func(s *Snapshot) { s.Stores[1].State = pdapi.Down }, want: StoreSet},
+		{name: "store down written back", before: func(s *Snapshot) { s.Stores[1].State = pdapi.Down }, want: StoreSet},
+		{name: "store moved", after: func(s *Snapshot) { s.Stores[1].Address = "b:1" }, want: StoreSet},
+		{name: "store restarted", after: func(s *Snapshot) { s.Stores[1].StartTime = t0 }, want: StoreSet},
+		{
+			name: "heartbeat stale", after: func(s *Snapshot) { s.Stores[1].LastHeartbeat = t0.Add(-21 * time.Second) },
+			want: Heartbeats,
+		},
+		{
+			name:  "heartbeat older, within the limit",
+			after: func(s *Snapshot) { s.Stores[1].LastHeartbeat = t0.Add(-20 * time.Second) },
+		},
+		{
+			name: "heartbeat at another limit", after: func(s *Snapshot) { s.HeartbeatLimit = 2 * time.Second },
+			want: Heartbeats,
+		},
+		{
+			name:   "heartbeat still stale, and older",
+			before: func(s *Snapshot) { s.Stores[1].LastHeartbeat = t0.Add(-time.Minute) },
+			after:  func(s *Snapshot) { s.Stores[1].LastHeartbeat = t0.Add(-2 * time.Minute) },
+		},
+		{
+			name: "fresh leader has not heard of a store",
+			after: func(s *Snapshot) {
+				s.Stores[1].LastHeartbeat, s.Stores[1].StartTime = time.Time{}, time.Time{}
+			},
+			want: Heartbeats,
+		},
+		{
+			name: "its statistics came back",
+			before: func(s *Snapshot) {
+				st := &s.Stores[1]
+				st.LastHeartbeat, st.CellCount, st.LeaderCount = time.Time{}, 0, 0
+			},
+			want: Heartbeats | Emptiness,
+		},
+		{name: "store led its last cell", after: func(s *Snapshot) { s.Stores[0].LeaderCount = 0 }, want: Emptiness},
+		{name: "store emptied", after: func(s *Snapshot) { s.Stores[0].CellCount = 0 }, want: Emptiness},
+		{name: "cells not full", after: func(s *Snapshot) { s.System.ReplicasNotFullCellCount = 1 }, want: Replicas},
+		{
+			name: "cell lost a peer", after: func(s *Snapshot) { s.Cells[0].Peers = s.Cells[0].Peers[:2] },
+			want: Replicas,
+		},
+		{
+			name: "peer pending", after: func(s *Snapshot) { s.Cells[0].PendingPeers = s.Cells[0].Peers[:1] },
+			want: Replicas,
+		},
+		{
+			name:   "one of two pending peers ready",
+			before: func(s *Snapshot) { s.Cells[0].PendingPeers = s.Cells[0].Peers[:2] },
+			after:  func(s *Snapshot) { s.Cells[0].PendingPeers = s.Cells[0].Peers[:1] }, want: Replicas,
+		},
+		{name: "peer down", after: func(s *Snapshot) { s.Cells[0].DownPeers = []pdapi.DownPeer{{}} }, want: Replicas},
+		{
+			name:   "peer down for longer",
+			before: func(s *Snapshot) { s.Cells[0].DownPeers = []pdapi.DownPeer{{DownFor: 1}} },
+			after:  func(s *Snapshot) { s.Cells[0].DownPeers = []pdapi.DownPeer{{DownFor: 2}} },
+		},
+		{
+			name: "leader moved, both still lead", before: func(s *Snapshot) { s.Cells = append(s.Cells, s.Cells[0]) },
+			after: func(s *Snapshot) { s.Cells = append(s.Cells, s.Cells[1]) },
+		},
+		{
+			name: "last leader moved away", after: func(s *Snapshot) { s.Cells[0].Leader = s.Cells[1].Leader },
+			want: Emptiness,
+		},
+		{
+			name:   "cell without a leader, its store still leads",
+			before: func(s *Snapshot) { s.Cells = append(s.Cells, s.Cells[0]) },
+			after:  func(s *Snapshot) { s.Cells = append(s.Cells, s.Cells[0]); s.Cells[2].Leader = nil },
+			want:   Replicas,
+		},
+		{name: "cells asked for", before: func(s *Snapshot) { s.Cells, s.CellsAt = nil, time.Time{} }, want: Replicas},
+		{name: "cells no longer asked for", after: func(s *Snapshot) { s.Cells, s.CellsAt = nil, time.Time{} }},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -18,8 +18,11 @@ import (
 func TestJSON(t *testing.T) {
 	leader := pdapi.Peer{ID: 5, StoreID: 1}
 	s := &Snapshot{
-		At: t0, LeaderEndpoint: "http://10.0.0.1:2379", System: pdapi.System{MaxReplicas: 3}, HeartbeatLimit: time.Minute,
-		Stores:     []pdapi.Store{{ID: 1, State: pdapi.Down, Labels: map[string]string{"zone": "a"}, LastHeartbeat: t0}},
+		At: t0, LeaderEndpoint: "http://10.0.0.1:2379", System: pdapi.System{MaxReplicas: 3},
+		HeartbeatLimit: time.Minute,
+		Stores: []pdapi.Store{{
+			ID: 1, State: pdapi.Down, Labels: map[string]string{"zone": "a"}, LastHeartbeat: t0,
+		}},
 		Registered: map[uint64]time.Time{1: t0},
 		Cells:      []pdapi.Cell{{ID: 2, Start: []byte{0, 255}, Peers: []pdapi.Peer{leader}, Leader: &leader}},
 	}

@@ -10,7 +10,8 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
 )
 
-// lastCopy returns when a store may last have been receiving a replica, as far as the last snapshot and the next one tell.
+// lastCopy returns when a store may last have been receiving a replica, as far as the last snapshot and the next one
+// tell.
 func lastCopy(last, next *Snapshot) time.Time {
 	if last == nil || last.Err != nil || last.CellsAt.IsZero() || next.CellsAt.IsZero() || next.mayBeCopying() {
 		return next.At
@@ -18,8 +19,8 @@ func lastCopy(last, next *Snapshot) time.Time {
 	return last.LastCopy
 }
 
-// mayBeCopying reports whether a store may be receiving a replica. A copy ends with the store, and with the leader of the
-// cell, which sends the replica.
+// mayBeCopying reports whether a store may be receiving a replica. A copy ends with the store, and with the leader of
+// the cell, which sends the replica.
 func (s *Snapshot) mayBeCopying() bool {
 	for i := range s.Cells {
 		c := &s.Cells[i]

@@ -25,20 +25,31 @@ func TestLastCopy(t *testing.T) {
 		before, after changes
 		copies        bool
 	}{
-		"all replicas are complete":               {nil, nil, false},
-		"a replica is being copied":               {nil, changes{pending}, true},
-		"the store that receives it is down":      {nil, changes{pending, stale(3)}, false},
-		"the store that sends it is down":         {nil, changes{pending, stale(1)}, false},
-		"the store was down before PD elected":    {nil, changes{pending, unheard(3)}, false},
-		"the store may report to PD's new leader": {nil, changes{pending, unheard(3), newLeader}, true},
-		"the store is new": {nil, changes{pending, unheard(3), func(s *Snapshot) {
-			s.Registered = map[uint64]time.Time{3: t0.Add(-time.Second)}
-		}}, true},
-		"a cell may report to PD's new leader":  {nil, changes{newLeader, func(s *Snapshot) { s.Cells[1].Leader = nil }}, true},
-		"a cell has lost its leader":            {nil, changes{func(s *Snapshot) { s.Cells[1].Leader = nil }}, false},
-		"PD was not asked for the cells":        {nil, changes{func(s *Snapshot) { s.Cells, s.CellsAt = nil, time.Time{} }}, true},
-		"PD was not asked for the cells before": {changes{func(s *Snapshot) { s.CellsAt = time.Time{} }}, nil, true},
-		"PD did not answer before":              {changes{func(s *Snapshot) { s.Err = errors.New("refused") }}, nil, true},
+		"all replicas are complete":               {},
+		"a replica is being copied":               {after: changes{pending}, copies: true},
+		"the store that receives it is down":      {after: changes{pending, stale(3)}},
+		"the store that sends it is down":         {after: changes{pending, stale(1)}},
+		"the store was down before PD elected":    {after: changes{pending, unheard(3)}},
+		"the store may report to PD's new leader": {after: changes{pending, unheard(3), newLeader}, copies: true},
+		"the store is new": {
+			after: changes{pending, unheard(3), func(s *Snapshot) {
+				s.Registered = map[uint64]time.Time{3: t0.Add(-time.Second)}
+			}},
+			copies: true,
+		},
+		"a cell may report to PD's new leader": {
+			after: changes{newLeader, func(s *Snapshot) { s.Cells[1].Leader = nil }}, copies: true,
+		},
+		"a cell has lost its leader": {after: changes{func(s *Snapshot) { s.Cells[1].Leader = nil }}},
+		"PD was not asked for the cells": {
+			after: changes{func(s *Snapshot) { s.Cells, s.CellsAt = nil, time.Time{} }}, copies: true,
+		},
+		"PD was not asked for the cells before": {
+			before: changes{func(s *Snapshot) { s.CellsAt = time.Time{} }}, copies: true,
+		},
+		"PD did not answer before": {
+			before: changes{func(s *Snapshot) { s.Err = errors.New("refused") }}, copies: true,
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

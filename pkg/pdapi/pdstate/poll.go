@@ -72,7 +72,8 @@ func queryPD(ctx context.Context, client pdapi.Client, t Target, last *Snapshot,
 	s.LeaderEndpoint, s.System = endpoint, system
 	if !system.AlreadyBootstrapped {
 		if last != nil && last.System.AlreadyBootstrapped {
-			return s, fmt.Errorf("PD at %s says that the cluster is not bootstrapped, though it was: %w", endpoint, pdapi.ErrUnknown)
+			return s, fmt.Errorf("PD at %s says that the cluster is not bootstrapped, though it was: %w",
+				endpoint, pdapi.ErrUnknown)
 		}
 	} else if err := s.queryStores(ctx, client, t, last); err != nil {
 		return s, err
@@ -143,7 +144,8 @@ func leaderSince(last, s *Snapshot) time.Time {
 func hasForgottenHeartbeat(last, s *Snapshot) bool {
 	for i := range s.Stores {
 		now := &s.Stores[i]
-		if before := last.Store(now.ID); before != nil && s.Freshness(now) == Unheard && last.Freshness(before) != Unheard {
+		if before := last.Store(now.ID); before != nil && s.Freshness(now) == Unheard &&
+			last.Freshness(before) != Unheard {
 			return true
 		}
 	}

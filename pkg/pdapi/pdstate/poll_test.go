@@ -30,7 +30,10 @@ type polledPD struct {
 
 func newPolledPD() *polledPD {
 	p := &polledPD{now: t0}
-	p.PD = pdsim.New(pdsim.Config{Members: []string{"pd-0", "pd-1", "pd-2"}, Now: func() time.Time { return t0.Add(time.Duration(p.elapsed.Load())) }})
+	p.PD = pdsim.New(pdsim.Config{
+		Members: []string{"pd-0", "pd-1", "pd-2"},
+		Now:     func() time.Time { return t0.Add(time.Duration(p.elapsed.Load())) },
+	})
 	p.client = pdapi.New(p.Endpoints(), pdapi.Options{Transport: pdsim.NewFarm(p.PD), Timeout: 20 * time.Millisecond})
 	return p
 }
@@ -68,7 +71,8 @@ func TestNextSnapshotRequests(t *testing.T) {
 	p := newPolledPD()
 	s := p.poll()
 	require.NoError(t, s.Err)
-	assert.Equal(t, []string{"pd-0 /pd/api/v1/system", "pd-0 /v2/members"}, p.requestPaths(), "no stores before the bootstrap")
+	assert.Equal(t, []string{"pd-0 /pd/api/v1/system", "pd-0 /v2/members"}, p.requestPaths(),
+		"no stores before the bootstrap")
 	assert.False(t, s.System.AlreadyBootstrapped)
 	assert.Equal(t, "http://pd-0:2379", s.LeaderEndpoint)
 	assert.Equal(t, p.now, s.At)

@@ -40,7 +40,8 @@ type Target struct {
 }
 
 func (t *Target) equal(o *Target) bool {
-	return t.Busy == o.Busy && t.WantCells == o.WantCells && t.WantKeys == o.WantKeys && t.ReadyMembers == o.ReadyMembers &&
+	return t.Busy == o.Busy && t.WantCells == o.WantCells && t.WantKeys == o.WantKeys &&
+		t.ReadyMembers == o.ReadyMembers &&
 		t.HeartbeatLimit == o.HeartbeatLimit && t.Identity == o.Identity && slices.Equal(t.Endpoints, o.Endpoints)
 }
 
@@ -151,7 +152,8 @@ func (p *Poller) Ensure(key string, target Target) {
 	case c.target.equal(&target):
 		return
 	}
-	soon := target.Busy && !c.target.Busy || target.WantCells && !c.target.WantCells || target.ReadyMembers != c.target.ReadyMembers
+	soon := target.Busy && !c.target.Busy || target.WantCells && !c.target.WantCells ||
+		target.ReadyMembers != c.target.ReadyMembers
 	if c.client == nil || c.target.Identity != target.Identity || !slices.Equal(c.target.Endpoints, target.Endpoints) {
 		soon = true
 		target.Endpoints = slices.Clone(target.Endpoints)
@@ -289,8 +291,8 @@ func (p *Poller) startDuePolls(ctx context.Context, polls *sync.WaitGroup) time.
 	}
 }
 
-// PollNow polls a cluster that was passed to Ensure, and returns when the answer is there. It is for callers that do not
-// call Run.
+// PollNow polls a cluster that was passed to Ensure, and returns when the answer is there. It is for callers that do
+// not call Run.
 func (p *Poller) PollNow(ctx context.Context, key string) {
 	p.mu.Lock()
 	c := p.clusters[key]
@@ -318,7 +320,8 @@ func (p *Poller) poll(ctx context.Context, c *cluster, client pdapi.Client, targ
 		return nil
 	})
 	if panicked := (*panics.Panic)(nil); errors.As(err, &panicked) {
-		klog.ErrorS(err, "Handling an answer from PD panicked; the answer is lost", "cluster", c.key, "stack", panicked.Stack)
+		klog.ErrorS(err, "Handling an answer from PD panicked; the answer is lost", "cluster", c.key,
+			"stack", panicked.Stack)
 		next, changed = failedSnapshot(last, target, c.pollStarted, err), last == nil || last.Err == nil
 	}
 	if ctx.Err() != nil {

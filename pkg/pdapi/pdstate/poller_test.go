@@ -83,7 +83,9 @@ func (r *pollerFixture) addPD(name string) *pdsim.PD {
 		ClientURL: func(member string) string { return "http://" + member + "." + name + ":2379" },
 	})
 	for i := range 3 {
-		_, err := pd.AddStore(pdsim.Store{Address: fmt.Sprintf("store-%d:1", i), ClientAddress: fmt.Sprintf("store-%d:2", i)})
+		_, err := pd.AddStore(pdsim.Store{
+			Address: fmt.Sprintf("store-%d:1", i), ClientAddress: fmt.Sprintf("store-%d:2", i),
+		})
 		require.NoError(r.t, err)
 	}
 	pd.TickUntilStable()
@@ -150,13 +152,20 @@ func TestNotify(t *testing.T) {
 			within time.Duration
 			times  int
 		}{
-			{"leader dies", func() { pd.StopMember("pd-0") }, 31 * time.Second, 1},
-			{"still dead", func() {}, 2 * time.Minute, 0},
-			{"another leads and has heard the stores", func() { require.NoError(t, pd.Elect("pd-1")); pd.Heartbeat() }, 31 * time.Second, 1},
-			{"nothing", func() {}, 5 * time.Minute, 0},
-			{"a store goes down", func() { require.NoError(t, pd.MarkDown(1)) }, 31 * time.Second, 1},
-			{"a store dies", func() { pd.StopStore(1) }, time.Minute, 1},
-			{"nothing", func() {}, time.Minute, 0},
+			{name: "leader dies", change: func() { pd.StopMember("pd-0") }, within: 31 * time.Second, times: 1},
+			{name: "still dead", change: func() {}, within: 2 * time.Minute},
+			{
+				name:   "another leads and has heard the stores",
+				change: func() { require.NoError(t, pd.Elect("pd-1")); pd.Heartbeat() }, within: 31 * time.Second,
+				times: 1,
+			},
+			{name: "nothing", change: func() {}, within: 5 * time.Minute},
+			{
+				name: "a store goes down", change: func() { require.NoError(t, pd.MarkDown(1)) },
+				within: 31 * time.Second, times: 1,
+			},
+			{name: "a store dies", change: func() { pd.StopStore(1) }, within: time.Minute, times: 1},
+			{name: "nothing", change: func() {}, within: time.Minute},
 		}
 		for _, step := range steps {
 			before := r.notifications("ns/demo")
@@ -284,7 +293,8 @@ func TestHangingPDsDoNotDelayOthers(t *testing.T) {
 		for range 600 {
 			r.advance(time.Second)
 			for _, name := range good {
-				require.LessOrEqual(t, r.Get(name).Age(time.Now()), 30*time.Second, "%v after the beginning", time.Since(begin))
+				require.LessOrEqual(t, r.Get(name).Age(time.Now()), 30*time.Second,
+					"%v after the beginning", time.Since(begin))
 			}
 		}
 		for i := range 200 {

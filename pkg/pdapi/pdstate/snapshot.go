@@ -40,8 +40,8 @@ type Snapshot struct {
 	CellsAt time.Time
 	// cellKeys is not exported, so that no report contains keys of the users.
 	cellKeys [][]byte
-	// LastCopy is when a store may last have been receiving a replica. Polls that do not ask for the cells, or fail, may
-	// miss a copy.
+	// LastCopy is when a store may last have been receiving a replica. Polls that do not ask for the cells, or fail,
+	// may miss a copy.
 	LastCopy time.Time
 	// completeVersions holds the ConfVer at which all replicas of a cell were last neither pending nor down,
 	// by the cell's ID.
@@ -147,7 +147,8 @@ func (s *Snapshot) Inconclusive(now time.Time) string {
 	// Use the time of the answer, not the current time: a snapshot learns nothing while it ages.
 	if s.isLeaderNewlyElected() {
 		silent, all := s.countUnheardStores()
-		return fmt.Sprintf("PD at %s has been the leader for %v, and %d of %d stores have not reported to it", s.LeaderEndpoint, roundToSeconds(s.At.Sub(s.LeaderSince)), silent, all)
+		return fmt.Sprintf("PD at %s has been the leader for %v, and %d of %d stores have not reported to it",
+			s.LeaderEndpoint, roundToSeconds(s.At.Sub(s.LeaderSince)), silent, all)
 	}
 	return ""
 }

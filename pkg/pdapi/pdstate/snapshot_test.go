@@ -34,21 +34,48 @@ func TestInconclusive(t *testing.T) {
 		now    time.Duration // after the answer
 		want   string
 	}{
-		{"healthy", nil, 0, ""},
-		{"healthy, old enough", nil, DefaultMaxAge, ""},
-		{"too old", nil, DefaultMaxAge + 2*time.Second, "PD's last answer is 1m17s old"},
-		{"too old by its own limit", func(s *Snapshot) { s.MaxAge = time.Second }, 3 * time.Second, "PD's last answer is 3s old"},
-		{"failed", func(s *Snapshot) {
-			s.Err, s.FailedSince = &pdapi.CallError{Op: "find leader", Endpoint: "http://pd-0:2379", Kind: pdapi.ErrUnreachable}, t0
-		}, 7 * time.Second, "PD has given no answer for 7s: find leader at http://pd-0:2379: PD is unreachable; check that the PD pods are running"},
-		{"fresh leader, stores have reported", func(s *Snapshot) { s.LeaderSince = t0 }, 0, ""},
-		{"fresh leader, one has not", func(s *Snapshot) { s.LeaderSince = t0.Add(-3 * time.Second); unheard(s) }, 0,
-			"PD at http://pd-0:2379 has been the leader for 3s, and 1 of 3 stores have not reported to it"},
-		{"PD was not asked again", func(s *Snapshot) { s.LeaderSince = t0.Add(-3 * time.Second); unheard(s) }, DefaultHeartbeatLimit,
-			"PD at http://pd-0:2379 has been the leader for 3s, and 1 of 3 stores have not reported to it"},
-		{"PD had time to hear from the stores", func(s *Snapshot) { s.LeaderSince = t0.Add(-DefaultHeartbeatLimit); unheard(s) }, 0, ""},
-		{"only a tombstone is silent", func(s *Snapshot) { s.LeaderSince = t0; unheard(s); s.Stores[1].State = pdapi.Tombstone }, 0, ""},
-		{"not bootstrapped", func(s *Snapshot) { s.LeaderSince, s.Stores, s.System = t0, nil, pdapi.System{} }, 0, ""},
+		{name: "healthy"},
+		{name: "healthy, old enough", now: DefaultMaxAge},
+		{name: "too old", now: DefaultMaxAge + 2*time.Second, want: "PD's last answer is 1m17s old"},
+		{
+			name: "too old by its own limit", change: func(s *Snapshot) { s.MaxAge = time.Second },
+			now: 3 * time.Second, want: "PD's last answer is 3s old",
+		},
+		{
+			name: "failed",
+			change: func(s *Snapshot) {
+				s.Err, s.FailedSince = &pdapi.CallError{
+					Op: "find leader", Endpoint: "http://pd-0:2379", Kind: pdapi.ErrUnreachable,
+				}, t0
+			},
+			now: 7 * time.Second,
+			want: "PD has given no answer for 7s: find leader at http://pd-0:2379: PD is unreachable; " +
+				"check that the PD pods are running",
+		},
+		{name: "fresh leader, stores have reported", change: func(s *Snapshot) { s.LeaderSince = t0 }},
+		{
+			name:   "fresh leader, one has not",
+			change: func(s *Snapshot) { s.LeaderSince = t0.Add(-3 * time.Second); unheard(s) },
+			want:   "PD at http://pd-0:2379 has been the leader for 3s, and 1 of 3 stores have not reported to it",
+		},
+		{
+			name:   "PD was not asked again",
+			change: func(s *Snapshot) { s.LeaderSince = t0.Add(-3 * time.Second); unheard(s) },
+			now:    DefaultHeartbeatLimit,
+			want:   "PD at http://pd-0:2379 has been the leader for 3s, and 1 of 3 stores have not reported to it",
+		},
+		{
+			name:   "PD had time to hear from the stores",
+			change: func(s *Snapshot) { s.LeaderSince = t0.Add(-DefaultHeartbeatLimit); unheard(s) },
+		},
+		{
+			name:   "only a tombstone is silent",
+			change: func(s *Snapshot) { s.LeaderSince = t0; unheard(s); s.Stores[1].State = pdapi.Tombstone },
+		},
+		{
+			name:   "not bootstrapped",
+			change: func(s *Snapshot) { s.LeaderSince, s.Stores, s.System = t0, nil, pdapi.System{} },
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -57,7 +57,8 @@ func New(kube kubernetes.Interface, cells versioned.Interface, onPodDeleted func
 		kube: informers.NewSharedInformerFactoryWithOptions(kube, 0, informers.WithTransform(dropUnusedFields)),
 		managed: informers.NewSharedInformerFactoryWithOptions(kube, 0, informers.WithTransform(dropUnusedFields),
 			informers.WithTweakListOptions(func(o *metav1.ListOptions) { o.LabelSelector = managed })),
-		cells:        externalversions.NewSharedInformerFactoryWithOptions(cells, 0, externalversions.WithTransform(dropUnusedFields)),
+		cells: externalversions.NewSharedInformerFactoryWithOptions(cells, 0,
+			externalversions.WithTransform(dropUnusedFields)),
 		changed:      make(chan struct{}),
 		onPodDeleted: onPodDeleted,
 	}

@@ -39,7 +39,8 @@ var ErrNoCluster = errors.New("there is no CellCluster")
 func (c *Cache) Cluster(namespace, name string) (*v1alpha1.CellCluster, error) {
 	object, err := c.clusters.CellClusters(namespace).Get(name)
 	if err != nil {
-		return nil, fmt.Errorf("%w %s/%s, so the rules for its pods are unknown: recreate it, or delete the pods", ErrNoCluster, namespace, name)
+		return nil, fmt.Errorf("%w %s/%s, so the rules for its pods are unknown: recreate it, or delete the pods",
+			ErrNoCluster, namespace, name)
 	}
 	if object.DeletionTimestamp != nil {
 		return nil, fmt.Errorf("the CellCluster %s/%s is being deleted, and its pods with it", namespace, name)
@@ -64,16 +65,19 @@ func (c *Cache) Members(cluster *v1alpha1.CellCluster, component naming.Componen
 	var out []Member
 	for _, o := range claims {
 		claim, ok := o.(*corev1.PersistentVolumeClaim)
-		if !ok || claim.Annotations[naming.AnnotationRetired] != "" || claim.Annotations[naming.AnnotationReplacing] != "" || claim.DeletionTimestamp != nil {
+		if !ok || claim.Annotations[naming.AnnotationRetired] != "" ||
+			claim.Annotations[naming.AnnotationReplacing] != "" || claim.DeletionTimestamp != nil {
 			continue
 		}
-		if ordinal, ok := naming.Ordinal(claim.Name); ok && claim.Name == naming.Claim(cluster.Name, component, ordinal) {
+		if ordinal, ok := naming.Ordinal(claim.Name); ok &&
+			claim.Name == naming.Claim(cluster.Name, component, ordinal) {
 			members[ordinal] = &Member{Ordinal: ordinal, Domain: c.volumeDomain(claim, t)}
 		}
 	}
 	for _, o := range pods {
 		pod, ok := o.(*corev1.Pod)
-		if !ok || pod.Labels[naming.LabelComponent] != string(component) || !isMember(cluster.Name, pod) || pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded {
+		if !ok || pod.Labels[naming.LabelComponent] != string(component) || !isMember(cluster.Name, pod) ||
+			pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded {
 			continue
 		}
 		m := &Member{Pod: pod.UID}

@@ -66,7 +66,10 @@ func (c *Cache) Tree(keys []string, pod *corev1.Pod) (*Tree, error) {
 		return nil, fmt.Errorf("list nodes: %w", err)
 	}
 	slices.SortFunc(nodes, func(a, b *corev1.Node) int { return strings.Compare(a.Name, b.Name) })
-	t = &Tree{Topology: topology.New(keys, topologyNodes(nodes, pod)), nodes: nodes, byLabel: map[string]map[string]topology.Domain{}}
+	t = &Tree{
+		Topology: topology.New(keys, topologyNodes(nodes, pod)), nodes: nodes,
+		byLabel: map[string]map[string]topology.Domain{},
+	}
 	c.trees.mu.Lock()
 	defer c.trees.mu.Unlock()
 	if c.trees.epoch == epoch { // otherwise a node has changed meanwhile, and the next call builds a new tree
@@ -109,13 +112,16 @@ func topologyNodes(nodes []*corev1.Node, pod *corev1.Pod) iter.Seq[topology.Node
 // isTransient reports whether a taint comes and goes with the state of a node, or is an administrator's
 // cordon. Such a taint is no reason to crowd the other nodes.
 func isTransient(taint *corev1.Taint) bool {
-	return strings.HasPrefix(taint.Key, "node.kubernetes.io/") || strings.HasPrefix(taint.Key, "node.cloudprovider.kubernetes.io/")
+	return strings.HasPrefix(taint.Key, "node.kubernetes.io/") ||
+		strings.HasPrefix(taint.Key, "node.cloudprovider.kubernetes.io/")
 }
 
 func toleratesTaints(n *corev1.Node, pod *corev1.Pod) bool {
-	_, bad := schedulinghelpers.FindMatchingUntoleratedTaint(klog.Background(), n.Spec.Taints, pod.Spec.Tolerations, func(t *corev1.Taint) bool {
-		return (t.Effect == corev1.TaintEffectNoSchedule || t.Effect == corev1.TaintEffectNoExecute) && !isTransient(t)
-	}, true)
+	_, bad := schedulinghelpers.FindMatchingUntoleratedTaint(klog.Background(), n.Spec.Taints, pod.Spec.Tolerations,
+		func(t *corev1.Taint) bool {
+			return (t.Effect == corev1.TaintEffectNoSchedule || t.Effect == corev1.TaintEffectNoExecute) &&
+				!isTransient(t)
+		}, true)
 	return !bad
 }
 

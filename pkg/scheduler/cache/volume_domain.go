@@ -56,7 +56,8 @@ func selectorDomain(selector *corev1.NodeSelector, t *Tree) topology.Domain {
 			}
 		}
 		for _, requirement := range term.MatchFields {
-			if requirement.Key == "metadata.name" && requirement.Operator == corev1.NodeSelectorOpIn && len(requirement.Values) == 1 {
+			if requirement.Key == "metadata.name" && requirement.Operator == corev1.NodeSelectorOpIn &&
+				len(requirement.Values) == 1 {
 				narrowest, _ = t.DomainOf(requirement.Values[0])
 			}
 		}

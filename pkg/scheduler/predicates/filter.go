@@ -90,7 +90,10 @@ func Filter(q *Request) Result {
 
 // classifyNodes finds the nodes that the rule allows, and those for which that is not certain yet.
 func classifyNodes(q *Request) (f *filter, allowed, undecided []candidate) {
-	f = &filter{Request: q, evaluation: q.Topology.Evaluate(q.Rule, slices.Concat(q.Members, q.Reserved)), reasons: map[topology.Domain]int{}}
+	f = &filter{
+		Request: q, evaluation: q.Topology.Evaluate(q.Rule, slices.Concat(q.Members, q.Reserved)),
+		reasons: map[topology.Domain]int{},
+	}
 	allowed = make([]candidate, 0, len(q.Nodes))
 	// A pod may always return to its data, whatever the rule says.
 	returns := q.Pinned.IsValid() && q.Topology.IsNarrowest(q.Pinned)
@@ -111,7 +114,8 @@ func classifyNodes(q *Request) (f *filter, allowed, undecided []candidate) {
 			f.refuseFullDomain(node, full)
 		case f.isContested(at):
 			undecided = append(undecided, s)
-			f.refuse(node, contestedNode, "another of the "+f.membersText()+" is being scheduled right now, and may use this node")
+			f.refuse(node, contestedNode,
+				"another of the "+f.membersText()+" is being scheduled right now, and may use this node")
 		default:
 			allowed = append(allowed, s)
 		}
@@ -126,7 +130,8 @@ func (f *filter) canImproveLater(undecided []candidate) bool {
 		return true
 	}
 	for _, s := range undecided {
-		if len(f.result.Nodes) == 0 || f.result.Domain.IsValid() && f.evaluation.Compare(f.Topology.AncestorAt(s.domain, 0), f.result.Domain) < 0 {
+		if len(f.result.Nodes) == 0 ||
+			f.result.Domain.IsValid() && f.evaluation.Compare(f.Topology.AncestorAt(s.domain, 0), f.result.Domain) < 0 {
 			return true
 		}
 	}
@@ -136,7 +141,9 @@ func (f *filter) canImproveLater(undecided []candidate) bool {
 // isContested reports whether a node may go to another pod that is being scheduled. Once the node of that pod
 // is known, there is nothing to wait for.
 func (f *filter) isContested(at topology.Domain) bool {
-	return slices.ContainsFunc(f.Reserved, func(c topology.Domain) bool { return !f.Topology.IsNarrowest(c) && f.Topology.Contains(c, at) })
+	return slices.ContainsFunc(f.Reserved, func(c topology.Domain) bool {
+		return !f.Topology.IsNarrowest(c) && f.Topology.Contains(c, at)
+	})
 }
 
 func (f *filter) refuse(node string, which int, text string) {
@@ -214,7 +221,8 @@ func (f *filter) isBetterDomain(a, b topology.Domain, sizes map[topology.Domain]
 	if d := sizes[a] - sizes[b]; d != 0 {
 		return d > 0
 	}
-	return cmp.Or(cmp.Compare(f.tieBreaker(a), f.tieBreaker(b)), strings.Compare(f.Topology.Value(a), f.Topology.Value(b))) < 0
+	return cmp.Or(cmp.Compare(f.tieBreaker(a), f.tieBreaker(b)),
+		strings.Compare(f.Topology.Value(a), f.Topology.Value(b))) < 0
 }
 
 func (f *filter) tieBreaker(p topology.Domain) uint32 {
@@ -232,7 +240,8 @@ func (f *filter) explainFullDomain(full topology.Domain) string {
 	}
 	help := "add a node that the pod may run on"
 	if names := f.evaluation.DomainsWithRoom(level, 3); len(names) > 0 {
-		help = fmt.Sprintf("make room on a node with %s=%s, or add one", f.Topology.Keys()[level], strings.Join(names, " or "))
+		help = fmt.Sprintf("make room on a node with %s=%s, or add one", f.Topology.Keys()[level],
+			strings.Join(names, " or "))
 		if f.isSingleNodeLevel(level) && f.Topology.DomainCount(level) > 3 {
 			help = "make room on another node, or add one"
 		}
@@ -244,7 +253,8 @@ func (f *filter) explainFullDomain(full topology.Domain) string {
 // lossRisk says what the loss of a domain would cost if it held one member too many.
 func (f *filter) lossRisk(full topology.Domain) string {
 	if f.Component == naming.PD {
-		return fmt.Sprintf("its loss would take %d PDs, and the quorum is %d", f.evaluation.MemberCount(full)+1, f.Rule.Members/2+1)
+		return fmt.Sprintf("its loss would take %d PDs, and the quorum is %d",
+			f.evaluation.MemberCount(full)+1, f.Rule.Members/2+1)
 	}
 	return fmt.Sprintf("its loss could take %d replicas of a cell", f.Topology.DomainLimits(f.Rule)[full.Level()]+1)
 }

@@ -93,50 +93,64 @@ func TestFilter(t *testing.T) {
 		"a zone that kube-scheduler does not offer": {
 			nodes: threeZones, component: naming.PD, members: 3, there: "a c", offered: "a b c d",
 			reasons: map[string]string{
-				"a b": zone + "=z1 already holds 1 of the 3 PDs of ns/demo, and with one more its loss would take 2 PDs, and the quorum is 2: make room on a node with " + zone + "=z3, or add one",
-				"c d": zone + "=z2 already holds 1 of the 3 PDs of ns/demo, and with one more its loss would take 2 PDs, and the quorum is 2: make room on a node with " + zone + "=z3, or add one",
+				"a b": zone + "=z1 already holds 1 of the 3 PDs of ns/demo, and with one more its loss would take 2 " +
+					"PDs, and the quorum is 2: make room on a node with " + zone + "=z3, or add one",
+				"c d": zone + "=z2 already holds 1 of the 3 PDs of ns/demo, and with one more its loss would take 2 " +
+					"PDs, and the quorum is 2: make room on a node with " + zone + "=z3, or add one",
 			},
 		},
 		"nodes without zones are refused with one reason": {
 			nodes: "-:a,b,c,d,e", component: naming.Store, members: 3, there: "a b", offered: "a b",
 			reasons: map[string]string{
-				"a b": "the node already holds 1 of the 3 stores of ns/demo, and with one more its loss could take 2 replicas of a cell: make room on another node, or add one",
+				"a b": "the node already holds 1 of the 3 stores of ns/demo, and with one more its loss could take 2 " +
+					"replicas of a cell: make room on another node, or add one",
 			},
 		},
 		"few nodes are named": {
 			nodes: "-:a,b,c", component: naming.Store, members: 3, there: "a b", offered: "a b",
 			reasons: map[string]string{
-				"a b": "the node already holds 1 of the 3 stores of ns/demo, and with one more its loss could take 2 replicas of a cell: make room on a node with " + host + "=c, or add one",
+				"a b": "the node already holds 1 of the 3 stores of ns/demo, and with one more its loss could take 2 " +
+					"replicas of a cell: make room on a node with " + host + "=c, or add one",
 			},
 		},
 		"another's zone is decided, its node not: other zones need not wait": {
-			nodes: threeZones, component: naming.Store, members: 6, there: "", choosing: "zone=z1", offered: "a b c d", want: "c d",
+			nodes: threeZones, component: naming.Store, members: 6, there: "", choosing: "zone=z1", offered: "a b c d",
+			want: "c d",
 		},
 		"a zone that is full whatever is chosen is no reason to wait": {
 			nodes: threeZones, component: naming.Store, members: 3, choosing: "zone=z1", there: "c", offered: "a b",
 			reasons: map[string]string{
-				"a b": zone + "=z1 already holds 1 of the 3 stores of ns/demo, and with one more its loss could take 2 replicas of a cell: make room on a node with " + zone + "=z3, or add one",
+				"a b": zone + "=z1 already holds 1 of the 3 stores of ns/demo, and with one more its loss could take " +
+					"2 replicas of a cell: make room on a node with " + zone + "=z3, or add one",
 			},
 		},
 		"in the same zone they do": {
-			nodes: threeZones, component: naming.Store, members: 6, there: "c e", choosing: "zone=z1", offered: "a b", undecided: true,
-			reasons: map[string]string{"a b": "another of the stores of ns/demo is being scheduled right now, and may use this node"},
+			nodes: threeZones, component: naming.Store, members: 6, there: "c e", choosing: "zone=z1", offered: "a b",
+			undecided: true,
+			reasons: map[string]string{
+				"a b": "another of the stores of ns/demo is being scheduled right now, and may use this node",
+			},
 		},
 		"a fuller zone is not worth a wait": {
-			nodes: threeZones, component: naming.Store, members: 7, there: "a b c e", choosing: "zone=z1 zone=z2", offered: "d f", want: "f",
+			nodes: threeZones, component: naming.Store, members: 7, there: "a b c e", choosing: "zone=z1 zone=z2",
+			offered: "d f", want: "f",
 		},
 		"an emptier one is, though the fuller one would do": {
-			nodes: threeZones, component: naming.Store, members: 6, there: "a b", choosing: "zone=z2 zone=z3", offered: "b c d e f", undecided: true, want: "b",
+			nodes: threeZones, component: naming.Store, members: 6, there: "a b", choosing: "zone=z2 zone=z3",
+			offered: "b c d e f", undecided: true, want: "b",
 		},
 		"nothing is decided of another": {
 			nodes: "-:a,b,c", component: naming.Store, members: 3, choosing: "?", offered: "a b c", undecided: true,
-			reasons: map[string]string{"a b c": "another of the stores of ns/demo is being scheduled right now, and may use this node"},
+			reasons: map[string]string{
+				"a b c": "another of the stores of ns/demo is being scheduled right now, and may use this node",
+			},
 		},
 		"a volume brings its pod back, whatever stands there": {
 			nodes: threeZones, component: naming.Store, members: 3, there: "a c", pinned: "a", offered: "a", want: "a",
 		},
 		"a volume of a zone leaves the choice of the node": {
-			nodes: threeZones, component: naming.PD, members: 3, there: "a c", pinned: "zone=z1", offered: "a b", want: "b",
+			nodes: threeZones, component: naming.PD, members: 3, there: "a c", pinned: "zone=z1", offered: "a b",
+			want: "b",
 		},
 		"a node that is not known yet": {
 			nodes: "-:a", component: naming.PD, members: 1, offered: "x", undecided: true,
@@ -156,7 +170,8 @@ func TestFilter(t *testing.T) {
 			}
 			q := &Request{
 				Cluster: "ns/demo", Component: test.component, Topology: top, Rule: rule,
-				Members: findDomains(top, test.there), Reserved: findDomains(top, test.choosing), Nodes: strings.Fields(test.offered),
+				Members: findDomains(top, test.there), Reserved: findDomains(top, test.choosing),
+				Nodes: strings.Fields(test.offered),
 			}
 			if test.pinned != "" {
 				q.Pinned = findDomains(top, test.pinned)[0]
@@ -177,7 +192,10 @@ func TestFilterSpreadsClustersOverZones(t *testing.T) {
 	top := parseTopology(threeZones)
 	zones := map[string]bool{}
 	for _, cluster := range []string{"a", "b", "c", "d", "e", "f", "g", "h", "i", "j"} {
-		answer := Filter(&Request{Cluster: "ns/" + cluster, Component: naming.PD, Topology: top, Rule: topology.PDRule(3), Nodes: []string{"a", "b", "c", "d", "e", "f"}})
+		answer := Filter(&Request{
+			Cluster: "ns/" + cluster, Component: naming.PD, Topology: top, Rule: topology.PDRule(3),
+			Nodes: []string{"a", "b", "c", "d", "e", "f"},
+		})
 		require.True(t, answer.Domain.IsValid())
 		zones[top.Value(answer.Domain)] = true
 	}
@@ -197,8 +215,9 @@ func TestScore(t *testing.T) {
 func TestPreempt(t *testing.T) {
 	top := parseTopology(threeZones)
 	q := &Request{
-		Cluster: "ns/demo", Component: naming.PD, Topology: top, Rule: topology.PDRule(3), Members: findDomains(top, "a c"),
-		Nodes: []string{"a", "b", "d", "e", "f"},
+		Cluster: "ns/demo", Component: naming.PD, Topology: top, Rule: topology.PDRule(3),
+		Members: findDomains(top, "a c"),
+		Nodes:   []string{"a", "b", "d", "e", "f"},
 	}
 	none := func(string) bool { return false }
 	preempt := func(siblings func(string) bool) []string {
@@ -206,7 +225,8 @@ func TestPreempt(t *testing.T) {
 		return nodes
 	}
 	assert.Equal(t, []string{"e", "f"}, preempt(none), "no pod is evicted for a node that would be refused afterwards")
-	assert.Equal(t, []string{"f"}, preempt(func(node string) bool { return node == "e" }), "nor one of the same cluster")
+	assert.Equal(t, []string{"f"}, preempt(func(node string) bool { return node == "e" }),
+		"nor one of the same cluster")
 	q.Members = nil
 	assert.Len(t, preempt(none), 5, "no zone is chosen for it")
 

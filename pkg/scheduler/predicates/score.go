@@ -15,7 +15,9 @@ const MaxScore = 10
 // Score rates each node by how few members run near it: first in its domain of the first topology key, then
 // in those below. Equally good nodes get the same score. If no node is better than the others, all get 0.
 func Score(t *topology.Topology, members []topology.Domain, nodes []string) []int64 {
-	evaluation := t.Evaluate(topology.Rule{Members: len(members) + 1, Apart: len(members) + 1, SafePerDomain: len(members) + 1}, members)
+	evaluation := t.Evaluate(topology.Rule{
+		Members: len(members) + 1, Apart: len(members) + 1, SafePerDomain: len(members) + 1,
+	}, members)
 	places := make([]topology.Domain, len(nodes))
 	var kinds []topology.Domain // one for each distinct rating
 	for i, node := range nodes {

@@ -33,7 +33,8 @@ func BenchmarkFilter(b *testing.B) {
 		}
 	}
 	objects = append(objects, pod("demo", naming.Store, 0, "node-0"), pod("demo", naming.Store, 1, "node-1"))
-	s, err := New(kubefake.NewClientset(objects...), cellsfake.NewSimpleClientset(cluster("demo")), prometheus.NewRegistry())
+	s, err := New(kubefake.NewClientset(objects...), cellsfake.NewSimpleClientset(cluster("demo")),
+		prometheus.NewRegistry())
 	require.NoError(b, err)
 	require.NoError(b, s.cache.Start(b.Context()))
 	s.started.Store(true)

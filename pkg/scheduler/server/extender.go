@@ -36,7 +36,8 @@ const undecidedTimeout = 300 * time.Millisecond
 const emptierZoneTimeout = 10 * time.Second
 
 // errEmptierZoneUndecided is the reason why such a pod waits.
-var errEmptierZoneUndecided = errors.New("the emptiest zone depends on another member of the cluster, which is being scheduled right now")
+var errEmptierZoneUndecided = errors.New("the emptiest zone depends on another member of the cluster, " +
+	"which is being scheduled right now")
 
 // newClusterGrace is the age up to which a pod may be known to kube-scheduler although its CellCluster is not
 // cached yet.
@@ -96,7 +97,9 @@ func (e *Extender) askUntilFinal(ctx context.Context, ask func(last bool) (final
 
 // filterOnce answers with what is known now. If a better answer is possible in a moment, it accepts the
 // present one only on the last call, and only for a pod that has waited long enough.
-func (e *Extender) filterOnce(pod *corev1.Pod, g componentKey, ordinal int32, nodes []string, last bool) (predicates.Result, error) {
+func (e *Extender) filterOnce(
+	pod *corev1.Pod, g componentKey, ordinal int32, nodes []string, last bool,
+) (predicates.Result, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.reservations.release(g, ordinal) // it is being scheduled again, so it is not on its way to a node
@@ -116,7 +119,9 @@ func (e *Extender) filterOnce(pod *corev1.Pod, g componentKey, ordinal int32, no
 }
 
 // newRequest gathers everything that is known about a pod's cluster.
-func (e *Extender) newRequest(pod *corev1.Pod, g componentKey, ordinal int32, nodes []string) (*predicates.Request, *cache.Tree, error) {
+func (e *Extender) newRequest(
+	pod *corev1.Pod, g componentKey, ordinal int32, nodes []string,
+) (*predicates.Request, *cache.Tree, error) {
 	cluster, err := e.cache.Cluster(g.cluster.Namespace, g.cluster.Name)
 	if err != nil {
 		return nil, nil, err
@@ -189,7 +194,8 @@ var proxyTopologyKeys = []string{corev1.LabelTopologyZone, corev1.LabelHostname}
 func (e *Extender) preempt(ctx context.Context, pod *corev1.Pod, victims map[string][]types.UID) map[string]bool {
 	g, ordinal, ours := memberOf(pod)
 	siblings := func(node string) bool {
-		return ours && slices.ContainsFunc(victims[node], func(uid types.UID) bool { return e.cache.HasMember(uid, g.cluster) })
+		return ours &&
+			slices.ContainsFunc(victims[node], func(uid types.UID) bool { return e.cache.HasMember(uid, g.cluster) })
 	}
 	nodes := slices.Sorted(maps.Keys(victims))
 	var left []string
@@ -215,7 +221,9 @@ func (e *Extender) preempt(ctx context.Context, pod *corev1.Pod, victims map[str
 
 // preemptOnce answers with what is known now, and records that kube-scheduler will choose one of the nodes
 // for the pod.
-func (e *Extender) preemptOnce(pod *corev1.Pod, g componentKey, ordinal int32, nodes []string, siblings func(node string) bool) (left []string, later bool, err error) {
+func (e *Extender) preemptOnce(
+	pod *corev1.Pod, g componentKey, ordinal int32, nodes []string, siblings func(node string) bool,
+) (left []string, later bool, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.reservations.release(g, ordinal) // no node was found for it, so it is not on its way to one
@@ -236,7 +244,9 @@ func memberOf(pod *corev1.Pod) (g componentKey, ordinal int32, ours bool) {
 	if pod.Labels[naming.LabelManagedBy] != naming.ManagedBy || name == "" {
 		return componentKey{}, 0, false
 	}
-	g = componentKey{types.NamespacedName{Namespace: pod.Namespace, Name: name}, naming.Component(pod.Labels[naming.LabelComponent])}
+	g = componentKey{
+		types.NamespacedName{Namespace: pod.Namespace, Name: name}, naming.Component(pod.Labels[naming.LabelComponent]),
+	}
 	switch g.component {
 	case naming.PD, naming.Store:
 		ordinal, ours = naming.Ordinal(pod.Name)

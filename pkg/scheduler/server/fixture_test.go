@@ -136,8 +136,11 @@ func pod(cluster string, c naming.Component, ordinal int32, on string) *corev1.P
 
 func claim(cluster string, c naming.Component, ordinal int32, volume string) *corev1.PersistentVolumeClaim {
 	return &corev1.PersistentVolumeClaim{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: naming.Claim(cluster, c, ordinal), Labels: naming.Labels(cluster, c), Annotations: map[string]string{}},
-		Spec:       corev1.PersistentVolumeClaimSpec{VolumeName: volume},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "ns", Name: naming.Claim(cluster, c, ordinal), Labels: naming.Labels(cluster, c),
+			Annotations: map[string]string{},
+		},
+		Spec: corev1.PersistentVolumeClaimSpec{VolumeName: volume},
 	}
 }
 

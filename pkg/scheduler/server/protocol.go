@@ -22,7 +22,8 @@ import (
 const maxRequestSize = 16 << 20
 
 // errNoNodeNames is the answer to a KubeSchedulerConfiguration that is not the chart's.
-var errNoNodeNames = errors.New("the request has nodes instead of their names, or no pod: set nodeCacheCapable to true in the extender's entry of the KubeSchedulerConfiguration")
+var errNoNodeNames = errors.New("the request has nodes instead of their names, or no pod: " +
+	"set nodeCacheCapable to true in the extender's entry of the KubeSchedulerConfiguration")
 
 // extenderArgs is an extenderv1.ExtenderArgs.
 type extenderArgs struct {

@@ -50,11 +50,15 @@ type reservation struct {
 }
 
 // reserve records that a pod has passed the filter. It replaces any earlier reservation of the ordinal.
-func (a *reservations) reserve(g componentKey, ordinal int32, pod types.UID, t *cache.Tree, within topology.Domain, now time.Time) {
+func (a *reservations) reserve(
+	g componentKey, ordinal int32, pod types.UID, t *cache.Tree, within topology.Domain, now time.Time,
+) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	delete(a.waitingSince, pod)
-	a.setLocked(g, ordinal, reservation{pod: pod, zone: t.Value(within), decided: within.IsValid(), expires: now.Add(reservationTimeout)})
+	a.setLocked(g, ordinal, reservation{
+		pod: pod, zone: t.Value(within), decided: within.IsValid(), expires: now.Add(reservationTimeout),
+	})
 }
 
 // reservePreemption records that a pod is about to be nominated to a node.
@@ -121,7 +125,9 @@ func (a *reservations) removeLocked(g componentKey, ordinal int32) {
 // otherMembers returns where the members of a component are, except for one ordinal: known holds the domains
 // of those whose place is certain, reserved the domains within which a node is still being chosen. count is
 // the number of these members. It drops reservations that the cache confirms or that have expired.
-func (a *reservations) otherMembers(g componentKey, except int32, members []cache.Member, t *cache.Tree, now time.Time) (known, reserved []topology.Domain, count int) {
+func (a *reservations) otherMembers(
+	g componentKey, except int32, members []cache.Member, t *cache.Tree, now time.Time,
+) (known, reserved []topology.Domain, count int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	seen := map[int32]bool{}
@@ -132,12 +138,14 @@ func (a *reservations) otherMembers(g componentKey, except int32, members []cach
 		}
 		count++
 		x, under := a.byOrdinal[g][m.Ordinal]
-		if under && (m.Bound || (m.Pod != "" && m.Pod != x.pod) || now.After(x.expires) || x.preempting && m.Nominated.IsValid()) {
+		if under && (m.Bound || (m.Pod != "" && m.Pod != x.pod) || now.After(x.expires) ||
+			x.preempting && m.Nominated.IsValid()) {
 			a.removeLocked(g, m.Ordinal)
 			under = false
 		}
 		switch {
-		case under && !t.IsNarrowest(m.Domain): // a pod that is filtered again may get another node than the one it was nominated to
+		case under && !t.IsNarrowest(m.Domain):
+			// A pod that is filtered again may get another node than the one it was nominated to.
 			reserved = append(reserved, x.domain(t, m.Domain))
 		case m.Nominated.IsValid():
 			known = append(known, m.Nominated)

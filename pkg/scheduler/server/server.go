@@ -37,7 +37,9 @@ func New(kube kubernetes.Interface, cells versioned.Interface, registry promethe
 	if err != nil {
 		return nil, err
 	}
-	return &Server{Extender: &Extender{cache: c, reservations: reserved, metrics: newMetrics(registry), now: time.Now}}, nil
+	return &Server{
+		Extender: &Extender{cache: c, reservations: reserved, metrics: newMetrics(registry), now: time.Now},
+	}, nil
 }
 
 // Start fills the cache and then lets the server answer requests.
@@ -65,7 +67,8 @@ const (
 )
 
 // errStarting is the answer during the first seconds of a process.
-var errStarting = errors.New("cell-scheduler's extender has just started and does not know all nodes and pods yet; this takes some seconds")
+var errStarting = errors.New("cell-scheduler's extender has just started and does not know all nodes and pods yet; " +
+	"this takes some seconds")
 
 // Handler returns the handler of kube-scheduler's requests.
 func (s *Server) Handler() http.Handler {
@@ -101,7 +104,8 @@ func (s *Server) answerFilter(r *http.Request, into *bytes.Buffer) error {
 	}
 	answer, waited := s.filter(r.Context(), pod, nodes)
 	if len(answer.Nodes) == 0 && len(answer.Reasons) > 0 {
-		klog.FromContext(r.Context()).V(2).Info("No node is allowed", "pod", klog.KObj(pod), "nodes", len(nodes), "why", answer.Reasons)
+		klog.FromContext(r.Context()).V(2).Info("No node is allowed", "pod", klog.KObj(pod), "nodes",
+			len(nodes), "why", answer.Reasons)
 	}
 	writeFilterResult(into, answer)
 	s.metrics.countAnswer(answer, waited)

@@ -42,7 +42,9 @@ func TestPodsOfOthersPassUntouched(t *testing.T) {
 		"another's labels":     func(p *corev1.Pod) { p.Labels[naming.LabelManagedBy] = "helm" },
 		"no member's name":     func(p *corev1.Pod) { p.Name = "job-x" },
 		"an unknown component": func(p *corev1.Pod) { p.Labels[naming.LabelComponent] = "backup" },
-		"a proxy":              func(p *corev1.Pod) { p.Name, p.Labels[naming.LabelComponent] = "demo-proxy-x", "proxy" },
+		"a proxy": func(p *corev1.Pod) {
+			p.Name, p.Labels[naming.LabelComponent] = "demo-proxy-x", "proxy"
+		},
 	} {
 		p := foreign.DeepCopy()
 		change(p)
@@ -52,7 +54,8 @@ func TestPodsOfOthersPassUntouched(t *testing.T) {
 
 func TestMembersThatCount(t *testing.T) {
 	local := claim("demo", naming.Store, 1, "pv-1")
-	objects := append(nodesInZones(), cluster("demo"), pod("demo", naming.Store, 0, "a"), local, volume("pv-1", corev1.LabelHostname, "b"),
+	objects := append(nodesInZones(), cluster("demo"), pod("demo", naming.Store, 0, "a"), local,
+		volume("pv-1", corev1.LabelHostname, "b"),
 		pod("demo", naming.PD, 2, "c"), pod("other", naming.Store, 0, "c"))
 	w := newFixture(t, objects...)
 	assert.Equal(t, []string{"c"}, w.allowedNodes(pod("demo", naming.Store, 2, ""), "a", "b", "c", "d"),
@@ -70,12 +73,14 @@ func TestMembersThatCount(t *testing.T) {
 func TestVolumeLimitedToZone(t *testing.T) {
 	w := newFixture(t, append(nodesInZones(), cluster("demo"), pod("demo", naming.Store, 0, "b"),
 		claim("demo", naming.Store, 1, "pv-1"), volume("pv-1", "topology.example.com/zone", "east"))...)
-	assert.ElementsMatch(t, []string{"a", "d"}, w.allowedNodes(pod("demo", naming.Store, 1, ""), "a", "d", "b"), "a key that no node has says nothing")
+	assert.ElementsMatch(t, []string{"a", "d"}, w.allowedNodes(pod("demo", naming.Store, 1, ""), "a", "d", "b"),
+		"a key that no node has says nothing")
 }
 
 // A pod counts as soon as its node or zone is decided, even before that shows in Kubernetes.
 func TestTwoPodsAtOnce(t *testing.T) {
-	w := newFixture(t, append(nodesWithoutZones(), cluster("demo"), pod("demo", naming.Store, 0, ""), pod("demo", naming.Store, 1, ""))...)
+	w := newFixture(t, append(nodesWithoutZones(), cluster("demo"), pod("demo", naming.Store, 0, ""),
+		pod("demo", naming.Store, 1, ""))...)
 	first, second := pod("demo", naming.Store, 0, ""), pod("demo", naming.Store, 1, "")
 	assert.Len(t, w.allowedNodes(first, "a", "b", "c"), 3)
 
@@ -107,7 +112,8 @@ func TestZonesNeedNoWait(t *testing.T) {
 
 // kube-scheduler may know a new node some milliseconds before the extender does.
 func TestWaitsForNewNodes(t *testing.T) {
-	w := newFixture(t, append(nodesInZones()[:2], cluster("demo"), pod("demo", naming.PD, 0, "a"), pod("demo", naming.PD, 1, "b"))...)
+	w := newFixture(t,
+		append(nodesInZones()[:2], cluster("demo"), pod("demo", naming.PD, 0, "a"), pod("demo", naming.PD, 1, "b"))...)
 	waiting := pod("demo", naming.PD, 2, "")
 	begin := time.Now()
 	assert.Contains(t, w.filter(waiting, "c").FailedAndUnresolvableNodes["c"], "does not know the node yet")
@@ -134,7 +140,8 @@ func TestWaitsForNewNodes(t *testing.T) {
 func TestWaitsForTheEmptiestZone(t *testing.T) {
 	six := cluster("demo")
 	six.Spec.Store.Replicas = 6
-	w := newFixture(t, append(nodesInZones(), node("e", "z2"), node("f", "z3"), six, pod("demo", naming.Store, 0, "a"), pod("demo", naming.Store, 1, "d"))...)
+	w := newFixture(t, append(nodesInZones(), node("e", "z2"), node("f", "z3"), six, pod("demo", naming.Store, 0, "a"),
+		pod("demo", naming.Store, 1, "d"))...)
 	all := []string{"a", "b", "c", "d", "e", "f"}
 	for i, want := range map[int32]int{2: 2, 3: 2} {
 		require.Len(t, w.allowedNodes(pod("demo", naming.Store, i, ""), all...), want, "a zone that holds none")
@@ -155,7 +162,8 @@ func TestSelectedNodeEndsReservation(t *testing.T) {
 	mine.Annotations["volume.kubernetes.io/selected-node"] = "c"
 	_, err := w.kube.CoreV1().PersistentVolumeClaims("ns").Update(t.Context(), mine, metav1.UpdateOptions{})
 	require.NoError(t, err)
-	assert.Equal(t, []string{"a", "b"}, w.allowedNodes(pod("demo", naming.Store, 1, ""), "a", "b", "c"), "its volume is being made there, and it is bound to it")
+	assert.Equal(t, []string{"a", "b"}, w.allowedNodes(pod("demo", naming.Store, 1, ""), "a", "b", "c"),
+		"its volume is being made there, and it is bound to it")
 }
 
 func TestReservationsEnd(t *testing.T) {
@@ -168,8 +176,12 @@ func TestReservationsEnd(t *testing.T) {
 			p.UID = "another"
 			w.updatePod(p)
 		},
-		"it is refused when it is asked for again": func(w *fixture) { w.filter(pod("demo", naming.Store, 0, ""), "unknown") },
-		"its time is over":                         func(w *fixture) { w.server.now = func() time.Time { return time.Now().Add(2 * reservationTimeout) } },
+		"it is refused when it is asked for again": func(w *fixture) {
+			w.filter(pod("demo", naming.Store, 0, ""), "unknown")
+		},
+		"its time is over": func(w *fixture) {
+			w.server.now = func() time.Time { return time.Now().Add(2 * reservationTimeout) }
+		},
 	}
 	for name, end := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -177,7 +189,9 @@ func TestReservationsEnd(t *testing.T) {
 			require.Len(t, w.allowedNodes(pod("demo", naming.Store, 0, ""), "a", "b", "c"), 3)
 			require.Empty(t, w.allowedNodes(pod("demo", naming.Store, 1, ""), "a", "b", "c"))
 			end(w)
-			require.Eventually(t, func() bool { return len(*w.filter(pod("demo", naming.Store, 1, ""), "a", "b", "c").NodeNames) == 3 }, 5*time.Second, time.Millisecond)
+			require.Eventually(t,
+				func() bool { return len(*w.filter(pod("demo", naming.Store, 1, ""), "a", "b", "c").NodeNames) == 3 },
+				5*time.Second, time.Millisecond)
 		})
 	}
 }
@@ -185,32 +199,41 @@ func TestReservationsEnd(t *testing.T) {
 func TestReplacedMembersDoNotCount(t *testing.T) {
 	c := cluster("demo")
 	c.Status.Store.FailureStores = map[string]v1alpha1.FailureMember{"4": {PodName: "demo-store-0"}}
-	w := newFixture(t, append(nodesInZones(), c, pod("demo", naming.Store, 0, "a"), pod("demo", naming.Store, 1, "b"), pod("demo", naming.Store, 2, "c"))...)
-	assert.Equal(t, []string{"a", "d"}, w.allowedNodes(pod("demo", naming.Store, 3, ""), "a", "b", "c", "d"), "the spare takes the zone of the dead one")
+	w := newFixture(t, append(nodesInZones(), c, pod("demo", naming.Store, 0, "a"), pod("demo", naming.Store, 1, "b"),
+		pod("demo", naming.Store, 2, "c"))...)
+	assert.Equal(t, []string{"a", "d"}, w.allowedNodes(pod("demo", naming.Store, 3, ""), "a", "b", "c", "d"),
+		"the spare takes the zone of the dead one")
 
 	c = cluster("demo")
-	w = newFixture(t, append(nodesInZones()[1:], c, pod("demo", naming.Store, 0, "a"), pod("demo", naming.Store, 1, "b"))...)
-	assert.Equal(t, []string{"d"}, w.allowedNodes(pod("demo", naming.Store, 2, ""), "b", "d"), "nor does one whose node is gone")
+	w = newFixture(t,
+		append(nodesInZones()[1:], c, pod("demo", naming.Store, 0, "a"), pod("demo", naming.Store, 1, "b"))...)
+	assert.Equal(t, []string{"d"}, w.allowedNodes(pod("demo", naming.Store, 2, ""), "b", "d"),
+		"nor does one whose node is gone")
 }
 
 func TestUnavailableNodesKeepTheirDomains(t *testing.T) {
 	cordoned := node("c", "z3")
 	cordoned.Spec.Taints = []corev1.Taint{{Key: corev1.TaintNodeUnschedulable, Effect: corev1.TaintEffectNoSchedule}}
-	objects := []runtime.Object{node("a", "z1"), node("b", "z2"), cordoned, cluster("demo"), pod("demo", naming.Store, 0, "a"), pod("demo", naming.Store, 1, "b")}
+	objects := []runtime.Object{
+		node("a", "z1"), node("b", "z2"), cordoned, cluster("demo"), pod("demo", naming.Store, 0, "a"),
+		pod("demo", naming.Store, 1, "b"),
+	}
 	result := newFixture(t, objects...).filter(pod("demo", naming.Store, 2, ""), "a", "b")
 	assert.Empty(t, *result.NodeNames)
 	assert.Contains(t, result.FailedAndUnresolvableNodes["a"], "topology.kubernetes.io/zone=z3")
 
 	cordoned.Spec.Taints[0].Key = "dedicated"
 	w := newFixture(t, objects...)
-	assert.Len(t, w.allowedNodes(pod("demo", naming.Store, 2, ""), "a", "b"), 2, "a node that the pod can never have is no zone to wait for")
+	assert.Len(t, w.allowedNodes(pod("demo", naming.Store, 2, ""), "a", "b"), 2,
+		"a node that the pod can never have is no zone to wait for")
 	tolerant := pod("demo", naming.Store, 2, "")
 	tolerant.Spec.Tolerations = []corev1.Toleration{{Key: "dedicated", Operator: corev1.TolerationOpExists}}
 	assert.Empty(t, w.allowedNodes(tolerant, "a", "b"), "unless it tolerates the taint")
 }
 
 func TestChangedNodes(t *testing.T) {
-	w := newFixture(t, append(nodesInZones(), cluster("demo"), pod("demo", naming.PD, 0, "a"), pod("demo", naming.PD, 1, "b"))...)
+	w := newFixture(t,
+		append(nodesInZones(), cluster("demo"), pod("demo", naming.PD, 0, "a"), pod("demo", naming.PD, 1, "b"))...)
 	assert.Equal(t, []string{"c"}, w.allowedNodes(pod("demo", naming.PD, 2, ""), "a", "b", "c", "d"))
 	n := node("c", "")
 	_, err := w.kube.CoreV1().Nodes().Update(t.Context(), n, metav1.UpdateOptions{})
@@ -230,7 +253,8 @@ func TestPodWithoutCellCluster(t *testing.T) {
 	w := newFixture(t, append(nodesInZones(), gone)...)
 	result := w.filter(pod("going", naming.Store, 0, ""), "a", "b")
 	assert.Empty(t, *result.NodeNames)
-	assert.Equal(t, "the CellCluster ns/going is being deleted, and its pods with it", result.FailedAndUnresolvableNodes["a"])
+	assert.Equal(t, "the CellCluster ns/going is being deleted, and its pods with it",
+		result.FailedAndUnresolvableNodes["a"])
 
 	old := pod("gone", naming.Store, 0, "")
 	old.CreationTimestamp.Time = time.Now().Add(-time.Minute)
@@ -243,7 +267,8 @@ func TestPodWithoutCellCluster(t *testing.T) {
 
 	answered := make(chan []string)
 	go func() { answered <- *w.filter(pod("late", naming.Store, 0, ""), "a", "b").NodeNames }()
-	_, err := w.cells.DeepfabricV1alpha1().CellClusters("ns").Create(t.Context(), cluster("late"), metav1.CreateOptions{})
+	_, err := w.cells.DeepfabricV1alpha1().CellClusters("ns").Create(t.Context(), cluster("late"),
+		metav1.CreateOptions{})
 	require.NoError(t, err)
 	assert.Len(t, <-answered, 1, "kube-scheduler may know a pod before its CellCluster is known here")
 }
@@ -252,12 +277,15 @@ func TestPrioritize(t *testing.T) {
 	proxy := func(name, on string) *corev1.Pod {
 		p := pod("demo", naming.Proxy, 0, on)
 		p.Name, p.UID = name, ""
-		p.OwnerReferences = []metav1.OwnerReference{{Kind: "ReplicaSet", Name: "demo-proxy-7d9f", UID: "x", Controller: new(true)}}
+		p.OwnerReferences = []metav1.OwnerReference{{
+			Kind: "ReplicaSet", Name: "demo-proxy-7d9f", UID: "x", Controller: new(true),
+		}}
 		return p
 	}
 	stray := pod("demo", naming.Store, 7, "d") // has only the labels
 	stray.Name, stray.UID = "x-7", "stray"
-	w := newFixture(t, append(nodesInZones(), cluster("demo"), pod("demo", naming.Store, 0, "a"), stray, proxy("demo-proxy-x", "b"))...)
+	w := newFixture(t, append(nodesInZones(), cluster("demo"), pod("demo", naming.Store, 0, "a"), stray,
+		proxy("demo-proxy-x", "b"))...)
 	nodes := []string{"a", "b", "c", "d"}
 	ask := func(p *corev1.Pod) map[string]int64 {
 		var list extenderv1.HostPriorityList
@@ -275,7 +303,8 @@ func TestPrioritize(t *testing.T) {
 }
 
 func TestPreempt(t *testing.T) {
-	w := newFixture(t, append(nodesInZones(), cluster("demo"), pod("demo", naming.Store, 0, "a"), pod("demo", naming.PD, 0, "c"))...)
+	w := newFixture(t,
+		append(nodesInZones(), cluster("demo"), pod("demo", naming.Store, 0, "a"), pod("demo", naming.PD, 0, "c"))...)
 	ask := func(p *corev1.Pod) []string {
 		victims := map[string]*extenderv1.MetaVictims{
 			"d": {Pods: []*extenderv1.MetaPod{{UID: "x"}}},
@@ -293,10 +322,12 @@ func TestPreempt(t *testing.T) {
 	}
 	proxy := pod("demo", naming.Proxy, 0, "")
 	proxy.Name = "demo-proxy-x"
-	assert.ElementsMatch(t, []string{"b", "d"}, ask(proxy), "a proxy may go anywhere, but not at the cost of a PD of its cluster")
+	assert.ElementsMatch(t, []string{"b", "d"}, ask(proxy),
+		"a proxy may go anywhere, but not at the cost of a PD of its cluster")
 	proxy.Labels[naming.LabelInstance] = "other"
 	assert.Len(t, ask(proxy), 3)
-	assert.Equal(t, []string{"b"}, ask(pod("demo", naming.Store, 1, "")), "d is in a zone that is taken, and on c a PD of the same cluster would go")
+	assert.Equal(t, []string{"b"}, ask(pod("demo", naming.Store, 1, "")),
+		"d is in a zone that is taken, and on c a PD of the same cluster would go")
 	assert.Len(t, ask(&corev1.Pod{}), 3)
 	assert.Empty(t, ask(pod("unknown", naming.Store, 1, "")))
 }
@@ -325,27 +356,40 @@ func TestPreemptWithNominatedPods(t *testing.T) {
 		objects []runtime.Object
 		want    []string
 	}{
-		"none before":                  {[]runtime.Object{pod("demo", naming.Store, 0, "")}, []string{"a", "b", "c", "d"}},
-		"one waits for its victims":    {[]runtime.Object{nominatedPod(0, "a")}, []string{"b", "c"}},
-		"two do":                       {[]runtime.Object{nominatedPod(0, "a"), nominatedPod(1, "b")}, []string{"c"}},
-		"its own nomination":           {[]runtime.Object{nominatedPod(2, "a")}, []string{"a", "b", "c", "d"}},
-		"to a node that is gone":       {[]runtime.Object{nominatedPod(0, "gone")}, []string{"a", "b", "c", "d"}},
-		"elsewhere than its volume is": {[]runtime.Object{nominatedPod(0, "a"), claim("demo", naming.Store, 0, "pv"), volume("pv", corev1.LabelTopologyZone, "z2")}, []string{"a", "c", "d"}},
-		"bound in the end":             {[]runtime.Object{func() *corev1.Pod { p := nominatedPod(0, "a"); p.Spec.NodeName = "c"; return p }()}, []string{"a", "b", "d"}},
+		"none before":               {[]runtime.Object{pod("demo", naming.Store, 0, "")}, []string{"a", "b", "c", "d"}},
+		"one waits for its victims": {[]runtime.Object{nominatedPod(0, "a")}, []string{"b", "c"}},
+		"two do":                    {[]runtime.Object{nominatedPod(0, "a"), nominatedPod(1, "b")}, []string{"c"}},
+		"its own nomination":        {[]runtime.Object{nominatedPod(2, "a")}, []string{"a", "b", "c", "d"}},
+		"to a node that is gone":    {[]runtime.Object{nominatedPod(0, "gone")}, []string{"a", "b", "c", "d"}},
+		"elsewhere than its volume is": {
+			[]runtime.Object{
+				nominatedPod(0, "a"), claim("demo", naming.Store, 0, "pv"),
+				volume("pv", corev1.LabelTopologyZone, "z2"),
+			},
+			[]string{"a", "c", "d"},
+		},
+		"bound in the end": {
+			[]runtime.Object{func() *corev1.Pod { p := nominatedPod(0, "a"); p.Spec.NodeName = "c"; return p }()},
+			[]string{"a", "b", "d"},
+		},
 	}
 	for name, c := range tests {
 		t.Run(name, func(t *testing.T) {
 			w := newFixture(t, append(append(nodesInZones(), cluster("demo")), c.objects...)...)
 			assert.Equal(t, c.want, w.preemptableNodes(pod("demo", naming.Store, 2, ""), "a", "b", "c", "d"))
-			assert.Subset(t, c.want, w.allowedNodes(pod("demo", naming.Store, 2, ""), "a", "b", "c", "d"), "the filter counts them as well")
+			assert.Subset(t, c.want, w.allowedNodes(pod("demo", naming.Store, 2, ""), "a", "b", "c", "d"),
+				"the filter counts them as well")
 		})
 	}
 }
 
 // Nothing shows yet which node kube-scheduler has chosen for the first pod.
 func TestTwoPreemptionsAtOnce(t *testing.T) {
-	w := newFixture(t, append(nodesInZones(), cluster("demo"), pod("demo", naming.Store, 0, ""), pod("demo", naming.Store, 1, ""))...)
-	first, second, all := pod("demo", naming.Store, 0, ""), pod("demo", naming.Store, 1, ""), []string{"a", "b", "c", "d"}
+	w := newFixture(t,
+		append(nodesInZones(), cluster("demo"), pod("demo", naming.Store, 0, ""), pod("demo", naming.Store, 1, ""))...)
+	first, second, all := pod("demo", naming.Store, 0, ""), pod("demo", naming.Store, 1, ""), []string{
+		"a", "b", "c", "d",
+	}
 	require.Equal(t, all, w.preemptableNodes(first, all...))
 	begin := time.Now()
 	assert.Empty(t, w.preemptableNodes(second, all...), "the first may go anywhere")
@@ -358,14 +402,17 @@ func TestTwoPreemptionsAtOnce(t *testing.T) {
 
 	w.updatePod(nominatedPod(0, ""))
 	w.server.now = func() time.Time { return time.Now().Add(nominationTimeout) }
-	require.Eventually(t, func() bool { return len(w.preemptableNodes(second, all...)) == 4 }, 5*time.Second, time.Millisecond, "kube-scheduler takes it back")
+	require.Eventually(t, func() bool { return len(w.preemptableNodes(second, all...)) == 4 },
+		5*time.Second, time.Millisecond, "kube-scheduler takes it back")
 }
 
 // After the victims are evicted, another pod may take the node first.
 func TestNominatedPodMayGoElsewhere(t *testing.T) {
-	w := newFixture(t, append(nodesWithoutZones(), cluster("demo"), nominatedPod(0, "a"), pod("demo", naming.Store, 1, ""))...)
+	w := newFixture(t,
+		append(nodesWithoutZones(), cluster("demo"), nominatedPod(0, "a"), pod("demo", naming.Store, 1, ""))...)
 	assert.Equal(t, []string{"b", "c"}, w.allowedNodes(pod("demo", naming.Store, 1, ""), "a", "b", "c"))
-	w = newFixture(t, append(nodesWithoutZones(), cluster("demo"), nominatedPod(0, "a"), pod("demo", naming.Store, 1, ""))...)
+	w = newFixture(t,
+		append(nodesWithoutZones(), cluster("demo"), nominatedPod(0, "a"), pod("demo", naming.Store, 1, ""))...)
 	require.Len(t, w.allowedNodes(nominatedPod(0, "a"), "a", "b", "c"), 3)
 	assert.Empty(t, w.allowedNodes(pod("demo", naming.Store, 1, ""), "a", "b", "c"), "the first is being placed anew")
 }
@@ -373,7 +420,8 @@ func TestNominatedPodMayGoElsewhere(t *testing.T) {
 func TestBadRequests(t *testing.T) {
 	w := newFixture(t, nodesInZones()...)
 	var result extenderv1.ExtenderFilterResult
-	w.post(PathFilter, &extenderv1.ExtenderArgs{Pod: pod("demo", naming.Store, 0, ""), Nodes: &corev1.NodeList{}}, &result)
+	w.post(PathFilter, &extenderv1.ExtenderArgs{Pod: pod("demo", naming.Store, 0, ""), Nodes: &corev1.NodeList{}},
+		&result)
 	assert.Contains(t, result.Error, "nodeCacheCapable")
 	w.post(PathFilter, "no object", &result)
 	assert.Contains(t, result.Error, "decode request")
@@ -394,17 +442,21 @@ func TestBadRequests(t *testing.T) {
 // Once the caches are full, answering makes no requests to the API server.
 func TestAnswersMakeNoAPIRequests(t *testing.T) {
 	w := newFixture(t, append(nodesInZones(), cluster("demo"))...)
-	require.Eventually(t, func() bool { return len(w.kube.Actions()) >= 8 && len(w.cells.Actions()) >= 2 }, 5*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return len(w.kube.Actions()) >= 8 && len(w.cells.Actions()) >= 2 },
+		5*time.Second, time.Millisecond)
 	w.kube.ClearActions()
 	w.cells.ClearActions()
 	w.filter(pod("demo", naming.Store, 0, ""), "a", "b", "c")
-	w.post(PathPrioritize, &extenderv1.ExtenderArgs{Pod: pod("demo", naming.Store, 1, ""), NodeNames: &[]string{"a"}}, &extenderv1.HostPriorityList{})
+	w.post(PathPrioritize, &extenderv1.ExtenderArgs{Pod: pod("demo", naming.Store, 1, ""), NodeNames: &[]string{"a"}},
+		&extenderv1.HostPriorityList{})
 	assert.Empty(t, w.kube.Actions())
 	assert.Empty(t, w.cells.Actions())
 }
 
 func TestDecodeNodeNames(t *testing.T) {
-	for _, want := range [][]string{nil, {}, {"a"}, {"node-1", "node-2.example.com"}, {"odd\"name", "back\\slash", "ä"}} {
+	for _, want := range [][]string{
+		nil, {}, {"a"}, {"node-1", "node-2.example.com"}, {"odd\"name", "back\\slash", "ä"},
+	} {
 		text, err := json.Marshal(&extenderv1.ExtenderArgs{Pod: &corev1.Pod{}, NodeNames: &want})
 		require.NoError(t, err)
 		pretty := strings.ReplaceAll(string(text), ",", " ,\n ")
@@ -434,8 +486,10 @@ func TestWriteFilterResult(t *testing.T) {
 		return got
 	}
 	assert.Equal(t, extenderv1.ExtenderFilterResult{
-		NodeNames:                  &[]string{"a", "b"},
-		FailedAndUnresolvableNodes: extenderv1.FailedNodesMap{"c": "a \"reason\"\n", "d": "ä", "odd\"name": "a \"reason\"\n"},
+		NodeNames: &[]string{"a", "b"},
+		FailedAndUnresolvableNodes: extenderv1.FailedNodesMap{
+			"c": "a \"reason\"\n", "d": "ä", "odd\"name": "a \"reason\"\n",
+		},
 	}, decoded(answer))
 	assert.NotNil(t, decoded(predicates.Result{}).NodeNames, "nil would be taken for all nodes")
 }

@@ -28,7 +28,10 @@ type calls struct {
 }
 
 func (pd *PD) recordCall(name string, r *http.Request) {
-	c := Call{At: pd.config.Now(), Member: name, Method: r.Method, Path: r.URL.RequestURI(), NoForwarding: r.Header.Get(noForwardingHeader) != ""}
+	c := Call{
+		At: pd.config.Now(), Member: name, Method: r.Method, Path: r.URL.RequestURI(),
+		NoForwarding: r.Header.Get(noForwardingHeader) != "",
+	}
 	if r.URL.Path == rangePath {
 		c.Method = http.MethodGet
 	}

@@ -82,7 +82,9 @@ func (f *Farm) resolve(address string) (hostedMember, error) {
 	p, ok := f.lookUpHost(address)
 	if !ok {
 		host, _, _ := net.SplitHostPort(address)
-		return p, &net.OpError{Op: "dial", Net: "tcp", Err: &net.DNSError{Err: "no such host", Name: host, IsNotFound: true}}
+		return p, &net.OpError{
+			Op: "dial", Net: "tcp", Err: &net.DNSError{Err: "no such host", Name: host, IsNotFound: true},
+		}
 	}
 	if !p.pd.IsListening(p.name) {
 		return p, &net.OpError{Op: "dial", Net: "tcp", Err: syscall.ECONNREFUSED}
@@ -124,5 +126,7 @@ func Serve(handler http.Handler, r *http.Request) (resp *http.Response, err erro
 func (pd *PD) IsListening(name string) bool {
 	pd.mu.Lock()
 	defer pd.mu.Unlock()
-	return slices.ContainsFunc(pd.members, func(m *member) bool { return m.name == name && (m.running || m.needsVolume) })
+	return slices.ContainsFunc(pd.members, func(m *member) bool {
+		return m.name == name && (m.running || m.needsVolume)
+	})
 }

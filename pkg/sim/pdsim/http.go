@@ -33,12 +33,14 @@ func (pd *PD) Handler(name string) http.Handler {
 func (pd *PD) serveMember(name string, w http.ResponseWriter, r *http.Request) {
 	pd.mu.Lock()
 	m := pd.findMember(name)
-	mode, changed, running, removed := m.mode, m.changed, m.running, m.removed || pd.config.RequireQuorum && !pd.hasQuorum()
+	mode, changed, running, removed := m.mode, m.changed, m.running,
+		m.removed || pd.config.RequireQuorum && !pd.hasQuorum()
 	needsVolume := m.needsVolume
 	pd.mu.Unlock()
 	if needsVolume && r.URL.Path == "/health" {
 		w.WriteHeader(http.StatusServiceUnavailable)
-		io.WriteString(w, `{"health":"false","waitsFor":"another volume","now":"its volume is empty","needsVolume":true}`)
+		io.WriteString(w,
+			`{"health":"false","waitsFor":"another volume","now":"its volume is empty","needsVolume":true}`)
 		return
 	}
 	if !running {

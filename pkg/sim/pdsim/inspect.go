@@ -27,7 +27,9 @@ func (pd *PD) MemberInfos() []MemberInfo {
 	defer pd.mu.Unlock()
 	var out []MemberInfo
 	for _, m := range pd.listedMembers() {
-		out = append(out, MemberInfo{ID: m.id, Name: m.name, PeerURL: m.peerURL, Started: m.started, Running: m.running})
+		out = append(out, MemberInfo{
+			ID: m.id, Name: m.name, PeerURL: m.peerURL, Started: m.started, Running: m.running,
+		})
 	}
 	return out
 }
@@ -47,7 +49,10 @@ func (pd *PD) StoreInfos() []StoreInfo {
 	defer pd.mu.Unlock()
 	var out []StoreInfo
 	for _, s := range pd.stores {
-		out = append(out, StoreInfo{ID: s.id, Address: s.Address, State: pdapi.StoreState(s.state), Stored: pdapi.StoreState(s.stored), Running: s.running})
+		out = append(out, StoreInfo{
+			ID: s.id, Address: s.Address, State: pdapi.StoreState(s.state), Stored: pdapi.StoreState(s.stored),
+			Running: s.running,
+		})
 	}
 	return out
 }

@@ -163,7 +163,9 @@ func New(config Config) *PD {
 func (pd *PD) newMember(name, peerURL string) *member {
 	h := fnv.New64a()
 	fmt.Fprintf(h, "%s %d", peerURL, pd.config.Now().UnixNano())
-	return &member{id: h.Sum64(), name: name, peerURL: peerURL, client: pd.config.ClientURL(name), changed: make(chan struct{})}
+	return &member{
+		id: h.Sum64(), name: name, peerURL: peerURL, client: pd.config.ClientURL(name), changed: make(chan struct{}),
+	}
 }
 
 // findMember returns the latest member with a name, even if it was removed.
@@ -312,7 +314,8 @@ func (pd *PD) Elect(name string) error {
 	defer pd.mu.Unlock()
 	m := pd.findMember(name)
 	if m.wedged || m.removed || !m.running {
-		return fmt.Errorf("member %s cannot be elected: wedged %v, removed %v, running %v", name, m.wedged, m.removed, m.running)
+		return fmt.Errorf("member %s cannot be elected: wedged %v, removed %v, running %v", name, m.wedged,
+			m.removed, m.running)
 	}
 	pd.leader = name
 	pd.operators = nil

@@ -50,23 +50,29 @@ func TestExactAnswers(t *testing.T) {
 			assert.Contains(t, body, want, path)
 		}
 	}
-	check("/pd/api/v1/system", 200, `{"code":0,"error":"","value":{"alreadyBootstrapped":false,"initParams":null,"maxReplicas":0,"storeCount":0,
+	check("/pd/api/v1/system", 200,
+		`{"code":0,"error":"","value":{"alreadyBootstrapped":false,"initParams":null,"maxReplicas":0,"storeCount":0,
 		"offlineStoreCount":0,"tombStoneStoreCount":0,"cellCount":0,"replicasNotFullCellCount":0,"storageCapacity":0,"storageAvailable":0,"operatorCount":0}}`)
 	check("/pd/api/v1/stores", 200, `{"code":1,"error":"cluster not bootstrapped","value":null}`)
 	check("/health", 200, `{"health":"true"}`)
 	check("/version", 200, `{"etcdserver":"3.3.17","etcdcluster":"3.3.0"}`)
-	check("/v2/members", 200, fmt.Sprintf(`{"members":[{"id":"%x","name":"pd-0","peerURLs":["http://pd-0:2380"],"clientURLs":["http://pd-0:2379"]}]}`, pd.members[0].id))
+	check("/v2/members", 200, fmt.Sprintf(`{"members":[{"id":"%x","name":"pd-0","peerURLs":["http://pd-0:2380"],`+
+		`"clientURLs":["http://pd-0:2379"]}]}`, pd.members[0].id))
 	check("/else", 404, "404 page not found")
 	check("/pd/api/v1/else", 200, "not bootstrapped")
 
-	_, err := pd.AddStore(Store{Address: "127.0.1.21:10800", ClientAddress: "127.0.1.21:6370", Zone: "z1", Rack: "r1", Capacity: 100})
+	_, err := pd.AddStore(Store{
+		Address: "127.0.1.21:10800", ClientAddress: "127.0.1.21:6370", Zone: "z1", Rack: "r1", Capacity: 100,
+	})
 	require.NoError(t, err)
 	check("/pd/api/v1/stores", 200, `"leaderCount":0,"lastHeartbeatTS":-62135596800`)
 	pd.Heartbeat()
-	check("/pd/api/v1/stores", 200, `{"code":0,"error":"","value":[{"meta":{"id":1,"address":"127.0.1.21:10800","lables":[{"key":"zone","value":"z1"},{"key":"rack","value":"r1"}],
+	check("/pd/api/v1/stores", 200,
+		`{"code":0,"error":"","value":[{"meta":{"id":1,"address":"127.0.1.21:10800","lables":[{"key":"zone","value":"z1"},{"key":"rack","value":"r1"}],
 		"state":0,"clientAddress":"127.0.1.21:6370"},"status":{"stats":{"storeID":1,"capacity":100,"available":100,"cellCount":1,"sendingSnapCount":0,"receivingSnapCount":0,
 		"startTime":1795246679,"applyingSnapCount":0,"isBusy":false,"usedSize":0,"bytesWritten":0,"logLevel":15},"leaderCount":1,"lastHeartbeatTS":1795246679}}]}`)
-	cell := `{"meta":{"id":2,"epoch":{"confVer":1,"cellVer":1},"peers":[{"id":3,"storeID":1}]},"leader":{"id":3,"storeID":1},"downPeers":null,"pendingPeers":null}`
+	cell := `{"meta":{"id":2,"epoch":{"confVer":1,"cellVer":1},"peers":[{"id":3,"storeID":1}]},"leader":{"id":3,` +
+		`"storeID":1},"downPeers":null,"pendingPeers":null}`
 	check("/pd/api/v1/cells", 200, `{"code":0,"error":"","value":[`+cell+`]}`)
 	check("/pd/api/v1/cells/2", 200, `{"code":0,"error":"","value":`+cell+`}`)
 	check("/pd/api/v1/stores/1/cells", 200, `{"code":0,"error":"","value":[`+cell+`]}`)

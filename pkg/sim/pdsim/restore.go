@@ -33,7 +33,9 @@ func Restore(config Config, s State) *PD {
 	pd := &PD{config: config, bootstrapped: s.System.AlreadyBootstrapped, leader: s.Leader}
 	pd.calls.keep = config.KeepCalls
 	for _, m := range s.Members {
-		restored := &member{id: m.ID, name: m.Name, started: m.HasStarted(), running: s.Running(m.ID), changed: make(chan struct{})}
+		restored := &member{
+			id: m.ID, name: m.Name, started: m.HasStarted(), running: s.Running(m.ID), changed: make(chan struct{}),
+		}
 		if len(m.PeerURLs) > 0 {
 			restored.peerURL = m.PeerURLs[0]
 		}
@@ -54,15 +56,21 @@ func Restore(config Config, s State) *PD {
 func (pd *PD) restoreStore(s *pdapi.Store, running bool) {
 	pd.lastID = max(pd.lastID, s.ID)
 	pd.stores = append(pd.stores, &store{
-		Store: Store{Address: s.Address, ClientAddress: s.ClientAddress, Zone: s.Labels["zone"], Rack: s.Labels["rack"], Capacity: s.Capacity},
-		id:    s.ID, state: int(s.State), stored: int(s.State), running: running, started: s.StartTime, stopped: s.LastHeartbeat,
+		Store: Store{
+			Address: s.Address, ClientAddress: s.ClientAddress, Zone: s.Labels["zone"], Rack: s.Labels["rack"],
+			Capacity: s.Capacity,
+		},
+		id: s.ID, state: int(s.State), stored: int(s.State), running: running, started: s.StartTime,
+		stopped:   s.LastHeartbeat,
 		heartbeat: s.LastHeartbeat, cellCount: s.CellCount, leaderCount: s.LeaderCount,
 		taken: s.Capacity - min(s.Available, s.Capacity), used: s.UsedSize, cellsBefore: s.CellCount,
 	})
 }
 
 func (pd *PD) restoreCell(c *pdapi.Cell) {
-	restored := &cell{id: c.ID, start: c.Start, end: c.End, confVer: c.ConfVer, cellVer: c.CellVer, reported: c.Leader != nil}
+	restored := &cell{
+		id: c.ID, start: c.Start, end: c.End, confVer: c.ConfVer, cellVer: c.CellVer, reported: c.Leader != nil,
+	}
 	for _, p := range c.Peers {
 		pd.lastID = max(pd.lastID, p.ID)
 		r := &peer{id: p.ID, store: p.StoreID}
@@ -85,7 +93,8 @@ func (pd *PD) Stores() []pdapi.Store {
 	at, out := pd.config.Now().UTC().Truncate(time.Second), []pdapi.Store{}
 	for _, w := range pd.storeList() {
 		s := pdapi.Store{
-			ID: w.Meta.ID, Address: w.Meta.Address, ClientAddress: w.Meta.ClientAddress, State: pdapi.StoreState(w.Meta.State),
+			ID: w.Meta.ID, Address: w.Meta.Address, ClientAddress: w.Meta.ClientAddress,
+			State:  pdapi.StoreState(w.Meta.State),
 			Labels: map[string]string{}, ObservedAt: at,
 		}
 		for _, l := range w.Meta.Labels {
@@ -93,8 +102,10 @@ func (pd *PD) Stores() []pdapi.Store {
 		}
 		if heard := w.Status.LastHeartbeatTS; heard > 0 {
 			stats := &w.Status.Stats
-			s.LastHeartbeat, s.LeaderCount, s.CellCount = time.Unix(heard, 0).UTC(), w.Status.LeaderCount, stats.CellCount
-			s.Capacity, s.Available, s.UsedSize, s.ReceivingSnapCount = stats.Capacity, stats.Available, stats.UsedSize, stats.ReceivingSnapCount
+			s.LastHeartbeat, s.LeaderCount, s.CellCount = time.Unix(heard, 0).UTC(),
+				w.Status.LeaderCount, stats.CellCount
+			s.Capacity, s.Available, s.UsedSize, s.ReceivingSnapCount = stats.Capacity,
+				stats.Available, stats.UsedSize, stats.ReceivingSnapCount
 			if stats.StartTime > 0 {
 				s.StartTime = time.Unix(stats.StartTime, 0).UTC()
 			}

@@ -35,10 +35,14 @@ func answersOf(t *testing.T, pd *PD, now func() time.Time) State {
 // A restored PD answers like the one before, and goes on like it.
 func TestRestore(t *testing.T) {
 	at := time.Date(2026, time.March, 4, 5, 6, 7, 0, time.UTC)
-	config := Config{Members: []string{"pd-0", "pd-1", "pd-2"}, Cells: 5, ReplicaSize: 1 << 20, Now: func() time.Time { return at }}
+	config := Config{
+		Members: []string{"pd-0", "pd-1", "pd-2"}, Cells: 5, ReplicaSize: 1 << 20, Now: func() time.Time { return at },
+	}
 	pd := New(config)
 	for i := range 4 {
-		_, err := pd.AddStore(Store{Address: fmt.Sprint("store-", i), ClientAddress: fmt.Sprint("client-", i), Zone: "a", Rack: "b"})
+		_, err := pd.AddStore(Store{
+			Address: fmt.Sprint("store-", i), ClientAddress: fmt.Sprint("client-", i), Zone: "a", Rack: "b",
+		})
 		require.NoError(t, err)
 	}
 	pd.TickUntilStable()

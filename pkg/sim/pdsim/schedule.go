@@ -93,7 +93,8 @@ func (pd *PD) Step() {
 		return s.state == down || s.state == up && !s.running && pd.downtime(s) >= pd.config.PeerDownAfter
 	})
 	for _, c := range pd.cells {
-		if hasWork := !settled || len(c.peers) < pd.config.MaxReplicas; hasWork && moves > 0 && pd.scheduleCell(c, count) {
+		hasWork := !settled || len(c.peers) < pd.config.MaxReplicas
+		if hasWork && moves > 0 && pd.scheduleCell(c, count) {
 			moves--
 		}
 		c.reported = c.reported || c.leader != nil
@@ -241,8 +242,8 @@ func (pd *PD) finishTransfers() {
 	})
 }
 
-// scheduleCell changes at most one replica of a cell, and reports whether it did. count is the number of replicas on each
-// store.
+// scheduleCell changes at most one replica of a cell, and reports whether it did. count is the number of replicas on
+// each store.
 func (pd *PD) scheduleCell(c *cell, count map[uint64]int) bool {
 	if c.leader == nil {
 		return false

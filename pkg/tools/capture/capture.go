@@ -117,8 +117,8 @@ func (c *Capture) Observe() (*observed.Cluster, error) {
 	return cellcluster.ObserveObjects(c.Options(), c.Cluster, c.Objects(), c.PD, c.At)
 }
 
-// Options returns the options with which the operator decides, without clients. Nodes, volumes and storage classes count as
-// unreadable if one of these kinds could not be read, or if the operator does not read them.
+// Options returns the options with which the operator decides, without clients. Nodes, volumes and storage classes
+// count as unreadable if one of these kinds could not be read, or if the operator does not read them.
 func (c *Capture) Options() controller.Options {
 	o := c.Operator.options()
 	for _, what := range clusterResources {

@@ -137,7 +137,8 @@ func TestUnread(t *testing.T) {
 	f.pd.SetAllModes(pdsim.Panicking)
 	captured := f.read(t)
 	assert.Contains(t, captured.WhyUnread("nodes"), "you may not list nodes; ask for a ClusterRole")
-	assert.Contains(t, captured.WhyUnread("deployments"), "you may not list deployments in namespace ns; ask for a Role")
+	assert.Contains(t, captured.WhyUnread("deployments"),
+		"you may not list deployments in namespace ns; ask for a Role")
 	assert.Contains(t, captured.WhyUnread("PD"), "PD has no leader")
 	assert.Empty(t, captured.WhyUnread("pods"))
 	c, err := captured.Observe()
@@ -150,10 +151,18 @@ func TestUnread(t *testing.T) {
 func TestUnrelatedEvents(t *testing.T) {
 	f := newFixture(t)
 	related := []string{"demo", "demo-pd", "demo-store-7", "demo-proxy-7d9f", "demo-proxy-7d9f-x2k4"}
-	for _, name := range append([]string{"demo-2", "demo-2-pd", "demo-2-store-0", "demo-2-proxy-7d9f-x2k4", "demo-x"}, related...) {
-		f.more = append(f.more, &corev1.Event{ObjectMeta: metav1.ObjectMeta{Namespace: Namespace, Name: "about-" + name}, InvolvedObject: corev1.ObjectReference{Name: name}})
+	for _, name := range append([]string{"demo-2", "demo-2-pd", "demo-2-store-0", "demo-2-proxy-7d9f-x2k4", "demo-x"},
+		related...) {
+		f.more = append(f.more, &corev1.Event{
+			ObjectMeta:     metav1.ObjectMeta{Namespace: Namespace, Name: "about-" + name},
+			InvolvedObject: corev1.ObjectReference{Name: name},
+		})
 	}
-	f.more = append(f.more, &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: Namespace, Name: "demo-2-pd", Labels: naming.Labels("demo-2", naming.PD)}})
+	f.more = append(f.more, &policyv1.PodDisruptionBudget{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: Namespace, Name: "demo-2-pd", Labels: naming.Labels("demo-2", naming.PD),
+		},
+	})
 	var kept []string
 	for _, e := range f.read(t).Events {
 		kept = append(kept, e.InvolvedObject.Name)
@@ -168,7 +177,8 @@ func TestClusterUnreadable(t *testing.T) {
 
 	cells := cellsfake.NewSimpleClientset()
 	cells.PrependReactor("get", "cellclusters", func(clienttesting.Action) (bool, runtime.Object, error) {
-		return true, nil, apierrors.NewGenericServerResponse(404, "get", schema.GroupResource{Resource: "cellclusters"}, "demo", "404 page not found", 0, true)
+		return true, nil, apierrors.NewGenericServerResponse(404, "get",
+			schema.GroupResource{Resource: "cellclusters"}, "demo", "404 page not found", 0, true)
 	})
 	clients.Cells = cells
 	_, err = capture.Read(t.Context(), clients, Namespace, "demo")
@@ -187,7 +197,9 @@ func TestLeaderIsNotNew(t *testing.T) {
 	assert.ErrorContains(t, c.CheckStoresKnown(), "has just become the leader")
 
 	written := metav1.NewTime(Now().Add(-10 * time.Minute))
-	f.cluster.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: naming.FieldManager, Subresource: "status", Time: &written}}
+	f.cluster.ManagedFields = []metav1.ManagedFieldsEntry{{
+		Manager: naming.FieldManager, Subresource: "status", Time: &written,
+	}}
 	f.cluster.Status.PD.Leader = "demo-pd-1"
 	for _, s := range f.pd.StoreInfos() {
 		if f.cluster.Status.Store.Stores == nil {
@@ -203,7 +215,9 @@ func TestLeaderIsNotNew(t *testing.T) {
 	// While the operator replaces the store, it keeps writing the status.
 	written = metav1.NewTime(Now().Add(-time.Minute))
 	f.cluster.ManagedFields[0].Time = &written
-	f.cluster.Status.Store.FailureStores = map[string]v1alpha1.FailureMember{fmt.Sprint(f.pd.StoreInfos()[2].ID): {PodName: "demo-store-2", Since: &written}}
+	f.cluster.Status.Store.FailureStores = map[string]v1alpha1.FailureMember{
+		fmt.Sprint(f.pd.StoreInfos()[2].ID): {PodName: "demo-store-2", Since: &written},
+	}
 	c, err = f.read(t).Observe()
 	require.NoError(t, err)
 	assert.Len(t, store.FailoverCandidates(c), 1)
@@ -211,9 +225,14 @@ func TestLeaderIsNotNew(t *testing.T) {
 
 // The operator's flags decide what it sees.
 func TestFindOperator(t *testing.T) {
-	deployment := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "cell-admin", Name: "cell-controller-manager", Labels: map[string]string{
-		naming.LabelName: naming.OperatorName, naming.LabelComponent: "controller-manager", "app.kubernetes.io/version": "v0.1.0",
-	}}}
+	deployment := &appsv1.Deployment{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "cell-admin", Name: "cell-controller-manager", Labels: map[string]string{
+				naming.LabelName: naming.OperatorName, naming.LabelComponent: "controller-manager",
+				"app.kubernetes.io/version": "v0.1.0",
+			},
+		},
+	}
 	deployment.Status.ReadyReplicas = 1
 	deployment.Spec.Template.Spec.Containers = []corev1.Container{{Args: []string{
 		"--launcher-image=cell-operator:2", "--drain-taints=a,b", "--cluster-resources=false", "--namespaces=ns,other",

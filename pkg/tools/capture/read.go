@@ -79,7 +79,8 @@ func Read(ctx context.Context, clients Clients, namespace, name string) (*Captur
 	r := &reader{ctx: ctx, capture: c}
 	var clusterErr error
 	r.running.Go(func() {
-		c.Cluster, clusterErr = clients.Cells.DeepfabricV1alpha1().CellClusters(namespace).Get(ctx, name, metav1.GetOptions{})
+		c.Cluster, clusterErr = clients.Cells.DeepfabricV1alpha1().CellClusters(namespace).Get(ctx,
+			name, metav1.GetOptions{})
 	})
 	r.readObjects(clients.Kube, namespace, name)
 	r.running.Wait()
@@ -106,7 +107,8 @@ func ExplainError(err error, verb, resource, namespace string) error {
 	case apierrors.IsNotFound(err) && apierrors.HasStatusCause(err, metav1.CauseTypeUnexpectedServerResponse):
 		return ErrNoCRD
 	case apierrors.IsForbidden(err) && namespace != "":
-		return fmt.Errorf("you may not %s %s in namespace %s; ask for a Role that allows it: %w", verb, resource, namespace, err)
+		return fmt.Errorf("you may not %s %s in namespace %s; ask for a Role that allows it: %w", verb,
+			resource, namespace, err)
 	case apierrors.IsForbidden(err):
 		return fmt.Errorf("you may not %s %s; ask for a ClusterRole that allows it: %w", verb, resource, err)
 	}
@@ -130,8 +132,12 @@ func (r *reader) addUnread(what string, err error) {
 func (r *reader) readObjects(kube kubernetes.Interface, ns, name string) {
 	c, own := r.capture, labels.Set{naming.LabelInstance: name, naming.LabelManagedBy: naming.ManagedBy}
 	core, apps := kube.CoreV1(), kube.AppsV1()
-	list(r, "statefulsets", ns, own, apps.StatefulSets(ns).List, func(l *appsv1.StatefulSetList) { c.StatefulSets = l.Items })
-	list(r, "deployments", ns, own, apps.Deployments(ns).List, func(l *appsv1.DeploymentList) { c.Deployments = l.Items })
+	list(r, "statefulsets", ns, own, apps.StatefulSets(ns).List, func(l *appsv1.StatefulSetList) {
+		c.StatefulSets = l.Items
+	})
+	list(r, "deployments", ns, own, apps.Deployments(ns).List, func(l *appsv1.DeploymentList) {
+		c.Deployments = l.Items
+	})
 	list(r, "horizontalpodautoscalers", ns, own, kube.AutoscalingV2().HorizontalPodAutoscalers(ns).List,
 		func(l *autoscalingv2.HorizontalPodAutoscalerList) { c.Autoscalers = l.Items })
 	list(r, "networkpolicies", ns, own, kube.NetworkingV1().NetworkPolicies(ns).List,
@@ -145,7 +151,9 @@ func (r *reader) readObjects(kube kubernetes.Interface, ns, name string) {
 		func(l *policyv1.PodDisruptionBudgetList) { c.Budgets = l.Items })
 	list(r, "events", ns, nil, core.Events(ns).List, func(l *corev1.EventList) { c.Events = l.Items })
 	list(r, nodes, "", nil, core.Nodes().List, func(l *corev1.NodeList) { c.Nodes = l.Items })
-	list(r, volumes, "", nil, core.PersistentVolumes().List, func(l *corev1.PersistentVolumeList) { c.Volumes = l.Items })
+	list(r, volumes, "", nil, core.PersistentVolumes().List, func(l *corev1.PersistentVolumeList) {
+		c.Volumes = l.Items
+	})
 	list(r, storageClasses, "", nil, kube.StorageV1().StorageClasses().List,
 		func(l *storagev1.StorageClassList) { c.StorageClasses = l.Items })
 	r.running.Go(func() {
@@ -159,7 +167,8 @@ func (r *reader) readObjects(kube kubernetes.Interface, ns, name string) {
 
 // list reads the objects of a resource in the background and passes them to keep.
 func list[L any](
-	r *reader, resource, namespace string, selector labels.Set, read func(context.Context, metav1.ListOptions) (L, error), keep func(L),
+	r *reader, resource, namespace string, selector labels.Set,
+	read func(context.Context, metav1.ListOptions) (L, error), keep func(L),
 ) {
 	r.running.Go(func() {
 		found, err := read(r.ctx, metav1.ListOptions{LabelSelector: selector.String()})
@@ -203,7 +212,9 @@ func (c *Capture) DropUnrelated() {
 // isNameOfPod reports whether a cluster has, or once had, a pod with a name.
 func isNameOfPod(cluster, name string) bool {
 	controller := name[:max(strings.LastIndexByte(name, '-'), 0)]
-	return slices.ContainsFunc(naming.Components(), func(c naming.Component) bool { return naming.IsMember(cluster, c, name, controller) })
+	return slices.ContainsFunc(naming.Components(), func(c naming.Component) bool {
+		return naming.IsMember(cluster, c, name, controller)
+	})
 }
 
 // EventTime returns when an event last occurred. Each client of the API sets other fields.
@@ -214,8 +225,8 @@ func EventTime(e *corev1.Event) time.Time {
 	return cmp.Or(e.LastTimestamp.Time, e.EventTime.Time, e.CreationTimestamp.Time)
 }
 
-// AskPD asks PD as the operator does, and sets c.PD. An answer that is there already counts as the last one. Without one,
-// the status of the cluster does, if the cluster has its managed fields. The only error is that of Observe.
+// AskPD asks PD as the operator does, and sets c.PD. An answer that is there already counts as the last one. Without
+// one, the status of the cluster does, if the cluster has its managed fields. The only error is that of Observe.
 func (c *Capture) AskPD(ctx context.Context, connect func(pods []corev1.Pod) pdapi.Factory) error {
 	v, err := c.Observe()
 	if err != nil {
@@ -256,8 +267,8 @@ func explainPDError(c *observed.Cluster) string {
 	return cmp.Or(c.CheckPD(), c.PDState.Err).Error()
 }
 
-// leaderFirst lets clients begin with the PD that led when the status was written. That saves a connection to each other
-// PD.
+// leaderFirst lets clients begin with the PD that led when the status was written. That saves a connection to each
+// other PD.
 func leaderFirst(factory pdapi.Factory, c *observed.Cluster) pdapi.Factory {
 	leader := c.PD.Named(c.Object.Status.PD.Leader).Pod
 	return func(endpoints []string) pdapi.Client {

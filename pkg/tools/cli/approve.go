@@ -35,7 +35,8 @@ func Approve(ctx context.Context, captured *capture.Capture, version string) (*C
 	gate := manager.DecideUpdates(c.Object, c.Now)
 	switch {
 	case gate.Held == "" || len(updates) == 0:
-		return nil, fmt.Errorf("nothing to do: no update of cluster %s waits for a window or an approval", captured.Cluster.Name)
+		return nil, fmt.Errorf("nothing to do: no update of cluster %s waits for a window or an approval",
+			captured.Cluster.Name)
 	case gate.Invalid:
 		return nil, errors.New("correct the spec first: " + gate.Held)
 	}
@@ -45,6 +46,7 @@ func Approve(ctx context.Context, captured *capture.Capture, version string) (*C
 	if err != nil {
 		return nil, err
 	}
-	effect := fmt.Sprintf("The operator may now %s. The approval ends when nothing is left to do, and covers what you edit until then.", strings.Join(updates, ", and "))
+	effect := fmt.Sprintf("The operator may now %s. The approval ends when nothing is left to do, "+
+		"and covers what you edit until then.", strings.Join(updates, ", and "))
 	return newChange(ctx, &next, version, effect, change)
 }

@@ -135,13 +135,15 @@ func (e *Edit) apply(ctx context.Context, clients capture.Clients) error {
 	var err error
 	switch e.Kind {
 	case v1alpha1.Kind:
-		_, err = clients.Cells.DeepfabricV1alpha1().CellClusters(e.Namespace).Patch(ctx, e.Name, types.MergePatchType, e.Patch, o)
+		_, err = clients.Cells.DeepfabricV1alpha1().CellClusters(e.Namespace).Patch(ctx, e.Name,
+			types.MergePatchType, e.Patch, o)
 	case "StatefulSet":
 		_, err = clients.Kube.AppsV1().StatefulSets(e.Namespace).Patch(ctx, e.Name, types.MergePatchType, e.Patch, o)
 	case "Deployment":
 		_, err = clients.Kube.AppsV1().Deployments(e.Namespace).Patch(ctx, e.Name, types.MergePatchType, e.Patch, o)
 	case "PersistentVolumeClaim":
-		_, err = clients.Kube.CoreV1().PersistentVolumeClaims(e.Namespace).Patch(ctx, e.Name, types.MergePatchType, e.Patch, o)
+		_, err = clients.Kube.CoreV1().PersistentVolumeClaims(e.Namespace).Patch(ctx, e.Name,
+			types.MergePatchType, e.Patch, o)
 	default:
 		err = fmt.Errorf("%s is no kind that this program edits", e.Kind)
 	}

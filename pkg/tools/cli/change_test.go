@@ -30,44 +30,59 @@ func TestChanges(t *testing.T) {
 		check   func(t *testing.T, f *fixture)
 	}{
 		"pause": {
-			change: func(ctx context.Context, c *capture.Capture) (*Change, error) { return Pause(ctx, c, testVersion) },
+			change: func(ctx context.Context, c *capture.Capture) (*Change, error) {
+				return Pause(ctx, c, testVersion)
+			},
 			check: func(t *testing.T, f *fixture) {
-				c, err := f.clients.Cells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Get(t.Context(), "demo", metav1.GetOptions{})
+				c, err := f.clients.Cells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Get(t.Context(),
+					"demo", metav1.GetOptions{})
 				require.NoError(t, err)
 				assert.True(t, c.Spec.Paused)
 			},
 		},
 		"resume": {
 			prepare: func(f *fixture) { f.cluster.Spec.Paused = true; f.outdateStores() },
-			change:  func(ctx context.Context, c *capture.Capture) (*Change, error) { return Resume(ctx, c, testVersion) },
+			change: func(ctx context.Context, c *capture.Capture) (*Change, error) {
+				return Resume(ctx, c, testVersion)
+			},
 			check: func(t *testing.T, f *fixture) {
-				c, err := f.clients.Cells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Get(t.Context(), "demo", metav1.GetOptions{})
+				c, err := f.clients.Cells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Get(t.Context(),
+					"demo", metav1.GetOptions{})
 				require.NoError(t, err)
 				assert.False(t, c.Spec.Paused)
 			},
 		},
 		"suspend": {
-			change: func(ctx context.Context, c *capture.Capture) (*Change, error) { return Suspend(ctx, c, testVersion) },
+			change: func(ctx context.Context, c *capture.Capture) (*Change, error) {
+				return Suspend(ctx, c, testVersion)
+			},
 			check: func(t *testing.T, f *fixture) {
-				c, err := f.clients.Cells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Get(t.Context(), "demo", metav1.GetOptions{})
+				c, err := f.clients.Cells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Get(t.Context(),
+					"demo", metav1.GetOptions{})
 				require.NoError(t, err)
 				assert.True(t, c.Spec.Suspend)
 			},
 		},
 		"wake": {
 			prepare: (*fixture).suspend,
-			change:  func(ctx context.Context, c *capture.Capture) (*Change, error) { return Wake(ctx, c, testVersion) },
+			change: func(ctx context.Context, c *capture.Capture) (*Change, error) {
+				return Wake(ctx, c, testVersion)
+			},
 			check: func(t *testing.T, f *fixture) {
-				c, err := f.clients.Cells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Get(t.Context(), "demo", metav1.GetOptions{})
+				c, err := f.clients.Cells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Get(t.Context(),
+					"demo", metav1.GetOptions{})
 				require.NoError(t, err)
 				assert.False(t, c.Spec.Suspend)
 			},
 		},
 		"approve": {
 			prepare: func(f *fixture) { f.outdateStores(); f.setWindows("0 2 * * SAT") },
-			change:  func(ctx context.Context, c *capture.Capture) (*Change, error) { return Approve(ctx, c, testVersion) },
+			change: func(ctx context.Context, c *capture.Capture) (*Change, error) {
+				return Approve(ctx, c, testVersion)
+			},
 			check: func(t *testing.T, f *fixture) {
-				c, err := f.clients.Cells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Get(t.Context(), "demo", metav1.GetOptions{})
+				c, err := f.clients.Cells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Get(t.Context(),
+					"demo", metav1.GetOptions{})
 				require.NoError(t, err)
 				assert.Empty(t, manager.DecideUpdates(c, ct.Now()).Held)
 			},
@@ -77,9 +92,11 @@ func TestChanges(t *testing.T) {
 				return Restart(ctx, c, testVersion, []naming.Component{naming.Store})
 			},
 			check: func(t *testing.T, f *fixture) {
-				s, err := f.clients.Kube.AppsV1().StatefulSets(ct.Namespace).Get(t.Context(), "demo-store", metav1.GetOptions{})
+				s, err := f.clients.Kube.AppsV1().StatefulSets(ct.Namespace).Get(t.Context(),
+					"demo-store", metav1.GetOptions{})
 				require.NoError(t, err)
-				assert.Equal(t, ct.Now().Format(time.RFC3339), s.Spec.Template.Annotations[naming.AnnotationRestartedAt])
+				assert.Equal(t, ct.Now().Format(time.RFC3339),
+					s.Spec.Template.Annotations[naming.AnnotationRestartedAt])
 				assert.NotEmpty(t, s.Spec.Template.Annotations[naming.AnnotationRestartHash])
 			},
 		},
@@ -93,7 +110,9 @@ func TestChanges(t *testing.T) {
 		},
 		"cancel a replacement": {
 			prepare: func(f *fixture) {
-				f.Add(ct.Claim(f.cluster, naming.PD, 1, func(p *corev1.PersistentVolumeClaim) { p.Annotations[naming.AnnotationReplace] = "true" }))
+				f.Add(ct.Claim(f.cluster, naming.PD, 1, func(p *corev1.PersistentVolumeClaim) {
+					p.Annotations[naming.AnnotationReplace] = "true"
+				}))
 			},
 			change: func(ctx context.Context, c *capture.Capture) (*Change, error) {
 				return Replace(ctx, c, testVersion, "demo-pd-1", true)
@@ -133,7 +152,8 @@ func TestRefusedChanges(t *testing.T) {
 	_, err = Approve(ctx, c, testVersion)
 	require.ErrorContains(t, err, "no update of cluster demo waits for a window or an approval")
 	_, err = Replace(ctx, c, testVersion, "demo-store-7", false)
-	require.ErrorContains(t, err, "demo-store-7 is not a PD or store of cluster demo; its members are demo-pd-0, demo-pd-1")
+	require.ErrorContains(t, err,
+		"demo-store-7 is not a PD or store of cluster demo; its members are demo-pd-0, demo-pd-1")
 	_, err = Replace(ctx, c, testVersion, "demo-store-1", true)
 	require.ErrorContains(t, err, "nothing to do")
 	_, err = Restart(ctx, c, testVersion, nil)

@@ -65,7 +65,8 @@ func ExplanationOf(ctx context.Context, captured *capture.Capture, version strin
 	}
 	out := &Explanation{
 		Namespace: captured.Cluster.Namespace, Name: captured.Cluster.Name,
-		Problems: problems(&captured.Cluster.Status, e), Facts: facts(c), Recent: recentEvents(captured), Notes: Notes(captured, version),
+		Problems: problems(&captured.Cluster.Status, e), Facts: facts(c), Recent: recentEvents(captured),
+		Notes: Notes(captured, version),
 	}
 	for _, o := range e.Operations {
 		out.Queue = append(out.Queue, Operation{o.Name, o.Target(), string(o.Action), o.Message, o.Unmet})
@@ -95,9 +96,11 @@ func answer(c *observed.Cluster, e cellcluster.Explanation) string {
 	case c.Object.DeletionTimestamp != nil:
 		return "The cluster is being deleted. Kubernetes deletes its objects, and the operator does nothing more."
 	case c.Object.Spec.Paused:
-		return fmt.Sprintf("The operator does nothing, since spec.paused is true. To let it continue, run kubectl cell resume %s.", c.Object.Name)
+		return fmt.Sprintf("The operator does nothing, since spec.paused is true. "+
+			"To let it continue, run kubectl cell resume %s.", c.Object.Name)
 	case c.IsSuspended() && len(e.Problems) == 0:
-		return fmt.Sprintf("The cluster is suspended: no pod runs, and the volumes keep the data. kubectl cell wake %s starts it again.", c.Object.Name)
+		return fmt.Sprintf("The cluster is suspended: no pod runs, and the volumes keep the data. "+
+			"kubectl cell wake %s starts it again.", c.Object.Name)
 	case e.Repairs:
 		return "The operator is repairing a broken pod first: " + firstMessage(e.Waits) + "."
 	case len(e.Operations) > 0 && e.Operations[0].Action != "":
@@ -107,7 +110,8 @@ func answer(c *observed.Cluster, e cellcluster.Explanation) string {
 	case len(e.Waits) > 0:
 		return joinWait("The operator is waiting", firstMessage(e.Waits)) + "."
 	case len(e.Problems) > 0:
-		return "The operator has nothing to do, but there is a problem that it cannot solve: " + firstMessage(e.Problems) + "."
+		return "The operator has nothing to do, but there is a problem that it cannot solve: " +
+			firstMessage(e.Problems) + "."
 	}
 	return "The operator has nothing to do: all members are ready and run the current spec."
 }
@@ -156,7 +160,8 @@ func facts(c *observed.Cluster) []string {
 	}
 	for _, m := range members(c) {
 		if !m.Healthy {
-			out = append(out, strings.TrimSpace(fmt.Sprintf("%s %s: %s", cmp.Or(m.Pod, "a store"), onNode(m.Node), m.State)))
+			out = append(out,
+				strings.TrimSpace(fmt.Sprintf("%s %s: %s", cmp.Or(m.Pod, "a store"), onNode(m.Node), m.State)))
 		}
 	}
 	for _, s := range []*observed.MemberSet{&c.PD, &c.Store} {

@@ -47,7 +47,9 @@ func newFixture(modify ...func(*v1alpha1.CellCluster)) *fixture {
 	c := ct.Cluster("demo", append(modify, ct.Bootstrapped)...)
 	c.Status.Phase, c.Status.ObservedGeneration = v1alpha1.PhaseNormal, c.Generation
 	for _, kind := range []string{v1alpha1.ConditionReady, v1alpha1.ConditionAvailable} {
-		c.Status.Conditions = append(c.Status.Conditions, metav1.Condition{Type: kind, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonAsExpected})
+		c.Status.Conditions = append(c.Status.Conditions, metav1.Condition{
+			Type: kind, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonAsExpected,
+		})
 	}
 	f := &fixture{FakeDependencies: ct.Settled(c), cluster: c, state: ct.PDState(c, ct.Stores(3))}
 	for i := range 3 {
@@ -56,9 +58,14 @@ func newFixture(modify ...func(*v1alpha1.CellCluster)) *fixture {
 	for i := range int32(3) {
 		f.Add(ct.Pod(c, naming.Store, i, ct.Ready, ct.AtLocation(string(rune('a'+i)), fmt.Sprintf("node-%d", i))))
 	}
-	f.operator = &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "cell-admin", Name: "cell-controller-manager", Labels: map[string]string{
-		naming.LabelName: naming.OperatorName, naming.LabelComponent: "controller-manager", "app.kubernetes.io/version": testVersion,
-	}}}
+	f.operator = &appsv1.Deployment{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "cell-admin", Name: "cell-controller-manager", Labels: map[string]string{
+				naming.LabelName: naming.OperatorName, naming.LabelComponent: "controller-manager",
+				"app.kubernetes.io/version": testVersion,
+			},
+		},
+	}
 	f.operator.Status.ReadyReplicas = 1
 	return f
 }
@@ -66,7 +73,9 @@ func newFixture(modify ...func(*v1alpha1.CellCluster)) *fixture {
 // suspend leaves the cluster as it is once it has been suspended.
 func (f *fixture) suspend() {
 	f.cluster.Spec.Suspend, f.cluster.Status.Phase, f.state = true, v1alpha1.PhaseSuspended, nil
-	meta.SetStatusCondition(&f.cluster.Status.Conditions, metav1.Condition{Type: v1alpha1.ConditionAvailable, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonSuspended})
+	meta.SetStatusCondition(&f.cluster.Status.Conditions, metav1.Condition{
+		Type: v1alpha1.ConditionAvailable, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonSuspended,
+	})
 	for _, name := range []string{"demo-pd", "demo-store"} {
 		s := f.StatefulSets.Get(ct.Namespace, name).DeepCopy()
 		metav1.SetMetaDataAnnotation(&s.ObjectMeta, naming.AnnotationSuspended, "3")
@@ -89,7 +98,9 @@ func (f *fixture) read(t *testing.T) *capture.Capture {
 	if f.operator != nil {
 		objects = append(objects, f.operator)
 	}
-	f.clients = capture.Clients{Kube: kubefake.NewClientset(objects...), Cells: cellsfake.NewSimpleClientset(f.cluster), Now: ct.Now}
+	f.clients = capture.Clients{
+		Kube: kubefake.NewClientset(objects...), Cells: cellsfake.NewSimpleClientset(f.cluster), Now: ct.Now,
+	}
 	c, err := capture.Read(t.Context(), f.clients, ct.Namespace, "demo")
 	require.NoError(t, err)
 	c.PD = f.state

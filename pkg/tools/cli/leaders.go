@@ -18,8 +18,8 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/tools/capture"
 )
 
-// LeaderMove moves the leaders away from a store, as the operator does before it restarts one. Elasticell has no setting
-// that keeps leaders away, so PD moves some back as soon as the move ends.
+// LeaderMove moves the leaders away from a store, as the operator does before it restarts one. Elasticell has no
+// setting that keeps leaders away, so PD moves some back as soon as the move ends.
 type LeaderMove struct {
 	// Effect says what is about to happen.
 	Effect string
@@ -31,7 +31,9 @@ type LeaderMove struct {
 
 // MoveLeaders prepares to move the leaders away from the store in a pod, and to keep them away for some time. factory
 // returns clients of the cluster's PDs.
-func MoveLeaders(captured *capture.Capture, factory pdapi.Factory, pod string, keep time.Duration) (*LeaderMove, error) {
+func MoveLeaders(
+	captured *capture.Capture, factory pdapi.Factory, pod string, keep time.Duration,
+) (*LeaderMove, error) {
 	c, err := captured.Observe()
 	if err != nil {
 		return nil, err
@@ -52,7 +54,8 @@ func MoveLeaders(captured *capture.Capture, factory pdapi.Factory, pod string, k
 	if len(transfers) == 0 && keep == 0 {
 		return nil, fmt.Errorf("nothing to do: %s leads no cell that another store could lead", pod)
 	}
-	effect := fmt.Sprintf("PD moves the leaders of %d cells from %s to other stores, one at a time.", len(transfers), pod)
+	effect := fmt.Sprintf("PD moves the leaders of %d cells from %s to other stores, one at a time.",
+		len(transfers), pod)
 	if stuck > 0 {
 		effect += fmt.Sprintf(" %d cells keep their leader there, since no other store could lead them.", stuck)
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/tools/capture"
 )
 
-// Notes says what is missing from a capture or may make it misleading, one sentence each with the remedy. version is the
-// version of this program.
+// Notes says what is missing from a capture or may make it misleading, one sentence each with the remedy. version is
+// the version of this program.
 func Notes(c *capture.Capture, version string) []string {
 	out := OperatorNotes(c, version)
 	for _, u := range c.Unread {
@@ -39,15 +39,17 @@ func OperatorNotes(c *capture.Capture, version string) []string {
 	return out
 }
 
-// IdleNote says why no operator acts on the clusters in a namespace, or "" if one does. o is the operator that looks after the
-// namespace, or nil.
+// IdleNote says why no operator acts on the clusters in a namespace, or "" if one does. o is the operator that looks
+// after the namespace, or nil.
 func IdleNote(o *capture.Operator, namespace string) string {
 	switch {
 	case o == nil:
-		return fmt.Sprintf("No operator manages namespace %s, so nothing changes. Install the chart cell-operator, or add the namespace to "+
+		return fmt.Sprintf("No operator manages namespace %s, so nothing changes. Install the chart cell-operator, "+
+			"or add the namespace to "+
 			"its value namespaces.", namespace)
 	case !o.Ready:
-		return fmt.Sprintf("The operator has no ready pod, so nothing changes. See kubectl -n %s describe deployment %s.", o.Namespace, o.Deployment)
+		return fmt.Sprintf("The operator has no ready pod, so nothing changes. "+
+			"See kubectl -n %s describe deployment %s.", o.Namespace, o.Deployment)
 	}
 	return ""
 }

@@ -13,8 +13,10 @@ import (
 
 // Pause returns the change that pauses a cluster.
 func Pause(ctx context.Context, c *capture.Capture, version string) (*Change, error) {
-	effect := fmt.Sprintf("The operator stops changing cluster %s, and only keeps its status up to date. A step in progress stops, and "+
-		"no store may be evicted from its node. To let the operator continue, run kubectl cell resume %s.", c.Cluster.Name, c.Cluster.Name)
+	effect := fmt.Sprintf("The operator stops changing cluster %s, and only keeps its status up to date. "+
+		"A step in progress stops, and "+
+		"no store may be evicted from its node. To let the operator continue, run kubectl cell resume %s.",
+		c.Cluster.Name, c.Cluster.Name)
 	change, err := setSwitch(ctx, c, version, pausedField, true, effect)
 	if err == nil {
 		change.Next = "none."
@@ -37,7 +39,8 @@ func Suspend(ctx context.Context, c *capture.Capture, version string) (*Change, 
 
 // Wake returns the change that starts a suspended cluster again.
 func Wake(ctx context.Context, c *capture.Capture, version string) (*Change, error) {
-	effect := fmt.Sprintf("The PDs and stores of cluster %s start on their volumes, and then the proxies.", c.Cluster.Name)
+	effect := fmt.Sprintf("The PDs and stores of cluster %s start on their volumes, and then the proxies.",
+		c.Cluster.Name)
 	change, err := setSwitch(ctx, c, version, suspendField, false, effect)
 	if err == nil && !c.Cluster.Spec.Paused {
 		change.Next = "starting PDs and stores."
@@ -56,7 +59,9 @@ var (
 	suspendField = specSwitch{"spec.suspend", func(s *v1alpha1.CellClusterSpec) *bool { return &s.Suspend }}
 )
 
-func setSwitch(ctx context.Context, c *capture.Capture, version string, field specSwitch, on bool, effect string) (*Change, error) {
+func setSwitch(
+	ctx context.Context, c *capture.Capture, version string, field specSwitch, on bool, effect string,
+) (*Change, error) {
 	if *field.of(&c.Cluster.Spec) == on {
 		return nil, fmt.Errorf("nothing to do: %s of cluster %s is already %v", field.name, c.Cluster.Name, on)
 	}

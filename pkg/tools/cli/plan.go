@@ -25,7 +25,8 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/tools/plan"
 )
 
-// SpecEdit is an edit of a spec. It is a manifest that replaces the spec, a JSON merge patch of the cluster, or neither.
+// SpecEdit is an edit of a spec. It is a manifest that replaces the spec, a JSON merge patch of the cluster, or
+// neither.
 type SpecEdit struct {
 	Manifest *v1alpha1.CellCluster
 	Patch    []byte
@@ -89,9 +90,9 @@ func ParseAssignments(assignments []string) ([]byte, error) {
 	return all, nil
 }
 
-// PlanOf returns what the operator would do after an edit of a captured cluster. The API server checks the edit if clients.Cells
-// is set, and stores nothing. If it refuses the edit, its error is returned. Without the right to ask it, the plan is made
-// all the same, and says so.
+// PlanOf returns what the operator would do after an edit of a captured cluster. The API server checks the edit if
+// clients.Cells is set, and stores nothing. If it refuses the edit, its error is returned. Without the right to ask it,
+// the plan is made all the same, and says so.
 func PlanOf(ctx context.Context, clients capture.Clients, c *capture.Capture, edit SpecEdit) (*plan.Plan, error) {
 	if edit.Manifest == nil && edit.Patch == nil {
 		return plan.Make(ctx, c, c.Cluster)
@@ -107,7 +108,8 @@ func PlanOf(ctx context.Context, clients capture.Clients, c *capture.Capture, ed
 		case err == nil:
 			edited, unchecked = checked, ""
 		case apierrors.IsForbidden(err):
-			unchecked = "the spec as given; the API server checks it only for those who may change cellclusters: " + err.Error()
+			unchecked = "the spec as given; the API server checks it only for those who may change cellclusters: " +
+				err.Error()
 		case apierrors.IsNotFound(err): // the namespace, which a new cluster may bring along
 			unchecked = "the spec as given; the API server cannot check it yet: " + err.Error()
 		default:
@@ -145,7 +147,9 @@ func (e SpecEdit) applyTo(live *v1alpha1.CellCluster) (*v1alpha1.CellCluster, er
 }
 
 // dryRun returns the edited cluster as Kubernetes would store it. live has no UID if the cluster does not exist yet.
-func (e SpecEdit) dryRun(ctx context.Context, clients capture.Clients, live, edited *v1alpha1.CellCluster) (*v1alpha1.CellCluster, error) {
+func (e SpecEdit) dryRun(
+	ctx context.Context, clients capture.Clients, live, edited *v1alpha1.CellCluster,
+) (*v1alpha1.CellCluster, error) {
 	cells, all := clients.Cells.DeepfabricV1alpha1().CellClusters(live.Namespace), []string{metav1.DryRunAll}
 	switch {
 	case live.UID == "":
@@ -153,5 +157,7 @@ func (e SpecEdit) dryRun(ctx context.Context, clients capture.Clients, live, edi
 	case e.Manifest != nil:
 		return cells.Update(ctx, edited, metav1.UpdateOptions{DryRun: all, FieldManager: fieldManager})
 	}
-	return cells.Patch(ctx, live.Name, types.MergePatchType, e.Patch, metav1.PatchOptions{DryRun: all, FieldManager: fieldManager})
+	return cells.Patch(ctx, live.Name, types.MergePatchType, e.Patch, metav1.PatchOptions{
+		DryRun: all, FieldManager: fieldManager,
+	})
 }

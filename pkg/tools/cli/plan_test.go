@@ -31,15 +31,19 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/tools/plan"
 )
 
-// newPlanFixture returns a fixture that goes on in a simulation. Its operator has the flags that the cluster was made with,
-// and its nodes take new pods.
+// newPlanFixture returns a fixture that goes on in a simulation. Its operator has the flags that the cluster was made
+// with, and its nodes take new pods.
 func newPlanFixture(modify ...func(*v1alpha1.CellCluster)) *fixture {
 	f := newFixture(modify...)
 	policy := f.NetworkPolicies.Get(ct.Namespace, naming.NetworkPolicy("demo"))
-	if _, err := f.NetworkPolicies.Apply(context.Background(), desired.NetworkPolicy(f.cluster, f.operator.Namespace), policy); err != nil {
+	_, err := f.NetworkPolicies.Apply(context.Background(), desired.NetworkPolicy(f.cluster, f.operator.Namespace),
+		policy)
+	if err != nil {
 		panic(err) // fakes fail only on request
 	}
-	f.operator.Spec.Template.Spec.Containers = []corev1.Container{{Args: []string{"--launcher-image=" + ct.LauncherImage}}}
+	f.operator.Spec.Template.Spec.Containers = []corev1.Container{{
+		Args: []string{"--launcher-image=" + ct.LauncherImage},
+	}}
 	for i, zone := range []string{"a", "b", "c"} {
 		n := ct.Node("node-"+string(rune('0'+i)), corev1.LabelTopologyZone, zone)
 		n.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
@@ -51,16 +55,20 @@ func newPlanFixture(modify ...func(*v1alpha1.CellCluster)) *fixture {
 // refuse makes the API server refuse changes of CellClusters.
 func (f *fixture) refuse(answer error) {
 	for _, verb := range []string{"create", "update", "patch"} {
-		f.clients.Cells.(*cellsfake.Clientset).PrependReactor(verb, "cellclusters", func(clienttesting.Action) (bool, runtime.Object, error) {
-			return true, nil, answer
-		})
+		f.clients.Cells.(*cellsfake.Clientset).PrependReactor(verb, "cellclusters",
+			func(clienttesting.Action) (bool, runtime.Object, error) {
+				return true, nil, answer
+			})
 	}
 }
 
 // Whatever is in the way of a plan, a sentence says so, and what can be planned is.
 func TestPlanOf(t *testing.T) {
 	resource := schema.GroupResource{Group: v1alpha1.SchemeGroupVersion.Group, Resource: "cellclusters"}
-	restarts := []plan.Action{plan.WriteObjects, plan.MoveLeaders, plan.RestartPod, plan.MoveLeaders, plan.RestartPod, plan.MoveLeaders, plan.RestartPod}
+	restarts := []plan.Action{
+		plan.WriteObjects, plan.MoveLeaders, plan.RestartPod, plan.MoveLeaders, plan.RestartPod, plan.MoveLeaders,
+		plan.RestartPod,
+	}
 	for name, test := range map[string]struct {
 		prepare func(f *fixture)
 		answer  error // of the API server, when it is asked to check the edit
@@ -173,17 +181,23 @@ func TestReadManifestErrors(t *testing.T) {
 }
 
 func TestParseAssignments(t *testing.T) {
-	patch, err := ParseAssignments([]string{"spec.store.replicas=5", "spec.store.image=store:2", "spec.paused=true", "spec.proxy.replicas=null"})
+	patch, err := ParseAssignments([]string{
+		"spec.store.replicas=5", "spec.store.image=store:2", "spec.paused=true", "spec.proxy.replicas=null",
+	})
 	require.NoError(t, err)
-	assert.JSONEq(t, `{"spec": {"store": {"replicas": 5, "image": "store:2"}, "paused": true, "proxy": {"replicas": null}}}`, string(patch))
-	for _, wrong := range []string{"spec.store.replicas", "spec=5", "metadata.name=a", "store.replicas=5", "spec.store.replicas=", "spec.pd={"} {
+	assert.JSONEq(t,
+		`{"spec": {"store": {"replicas": 5, "image": "store:2"}, "paused": true, "proxy": {"replicas": null}}}`,
+		string(patch))
+	for _, wrong := range []string{
+		"spec.store.replicas", "spec=5", "metadata.name=a", "store.replicas=5", "spec.store.replicas=", "spec.pd={",
+	} {
 		_, err := ParseAssignments([]string{wrong})
 		assert.Error(t, err, wrong)
 	}
 }
 
-// A report leads to the same plan as the cluster itself, although it lacks the values of environment variables. The operator
-// only writes them again first.
+// A report leads to the same plan as the cluster itself, although it lacks the values of environment variables. The
+// operator only writes them again first.
 func TestPlanOfReport(t *testing.T) {
 	f := newPlanFixture(func(c *v1alpha1.CellCluster) {
 		c.Spec.Store.Env = []corev1.EnvVar{{Name: "KEY", Value: "a-secret-value"}}
@@ -239,7 +253,9 @@ func largeCluster(b *testing.B) *capture.Capture {
 		f.state.Cells = append(f.state.Cells, cell)
 	}
 	objects := append(f.Objects(), f.operator)
-	c, err := capture.Read(b.Context(), capture.Clients{Kube: kubefake.NewClientset(objects...), Cells: cellsfake.NewSimpleClientset(f.cluster), Now: ct.Now}, ct.Namespace, "demo")
+	c, err := capture.Read(b.Context(), capture.Clients{
+		Kube: kubefake.NewClientset(objects...), Cells: cellsfake.NewSimpleClientset(f.cluster), Now: ct.Now,
+	}, ct.Namespace, "demo")
 	require.NoError(b, err)
 	c.PD = f.state
 	return c

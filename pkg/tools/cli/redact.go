@@ -88,7 +88,8 @@ func (r *redactor) Capture(c *capture.Capture) (*capture.Capture, error) {
 	}
 	out := &capture.Capture{}
 	if err := json.Unmarshal(text, out); err != nil {
-		return nil, fmt.Errorf("a secret has the value of an ordinary field, so the report would be of no use without it: %w", err)
+		return nil, fmt.Errorf("a secret has the value of an ordinary field, "+
+			"so the report would be of no use without it: %w", err)
 	}
 	return out, keepHashes(c, out)
 }
@@ -126,7 +127,8 @@ func (r *redactor) replacer() *strings.Replacer {
 
 // secretPatterns match what looks like a secret in a log, with the secret in the last group.
 var secretPatterns = []*regexp.Regexp{
-	regexp.MustCompile(`(?i)((?:password|passwd|secret|token|api[-_]?key|credentials?)["']?\s*[:=]\s*["']?)([^\s"',;&]+)`),
+	regexp.MustCompile(`(?i)((?:password|passwd|secret|token|api[-_]?key|` +
+		`credentials?)["']?\s*[:=]\s*["']?)([^\s"',;&]+)`),
 	regexp.MustCompile(`(?i)(authorization["']?\s*[:=]\s*["']?(?:basic|bearer)?\s*)([^\s"',;&]+)`),
 	regexp.MustCompile(`(://[^/\s:@]*:)([^/\s@]+)@`),
 	regexp.MustCompile(`()(-----BEGIN [A-Z ]*PRIVATE KEY-----[\s\S]*?(?:-----END [A-Z ]*PRIVATE KEY-----|$))`),
@@ -148,7 +150,9 @@ func (r *redactor) Text(text string) string {
 func (r *redactor) removeValues(c *capture.Capture) {
 	c.Cluster.Annotations = r.annotations(c.Cluster.Annotations)
 	spec := &c.Cluster.Spec
-	for _, s := range []*v1alpha1.ComponentSpec{&spec.PD.ComponentSpec, &spec.Store.ComponentSpec, &spec.Proxy.ComponentSpec} {
+	for _, s := range []*v1alpha1.ComponentSpec{
+		&spec.PD.ComponentSpec, &spec.Store.ComponentSpec, &spec.Proxy.ComponentSpec,
+	} {
 		s.Annotations, s.ExtraArgs = r.annotations(s.Annotations), r.arguments(s.ExtraArgs, true)
 		r.environment(s.Env)
 	}
@@ -240,7 +244,9 @@ var knownAnnotations = []string{"deepfabric.com", "kubernetes.io", "k8s.io", "ar
 func (r *redactor) annotations(all map[string]string) map[string]string {
 	for key, value := range all {
 		prefix, _, _ := strings.Cut(key, "/")
-		known := slices.ContainsFunc(knownAnnotations, func(domain string) bool { return strings.HasSuffix("."+prefix, "."+domain) })
+		known := slices.ContainsFunc(knownAnnotations, func(domain string) bool {
+			return strings.HasSuffix("."+prefix, "."+domain)
+		})
 		switch {
 		case key == corev1.LastAppliedConfigAnnotation:
 			delete(all, key)

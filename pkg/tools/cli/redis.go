@@ -37,9 +37,13 @@ const usersKey = "users.acl"
 
 // FindRedisAccess returns how a user speaks to the proxies of a cluster, with the password and the certificate in the
 // cluster's Secrets if they may be read. An empty user stands for the first one with a password in clear text.
-func FindRedisAccess(ctx context.Context, kube kubernetes.Interface, c *v1alpha1.CellCluster, user string) (*RedisAccess, error) {
-	found, err := kube.CoreV1().Pods(c.Namespace).List(ctx, metav1.ListOptions{LabelSelector: metav1.FormatLabelSelector(
-		&metav1.LabelSelector{MatchLabels: naming.SelectorLabels(c.Name, naming.Proxy)})})
+func FindRedisAccess(
+	ctx context.Context, kube kubernetes.Interface, c *v1alpha1.CellCluster, user string,
+) (*RedisAccess, error) {
+	found, err := kube.CoreV1().Pods(c.Namespace).List(ctx, metav1.ListOptions{
+		LabelSelector: metav1.FormatLabelSelector(
+			&metav1.LabelSelector{MatchLabels: naming.SelectorLabels(c.Name, naming.Proxy)}),
+	})
 	if err != nil {
 		return nil, fmt.Errorf("find a proxy: %w", err)
 	}
@@ -68,10 +72,13 @@ func FindRedisAccess(ctx context.Context, kube kubernetes.Interface, c *v1alpha1
 	return a, nil
 }
 
-func readCertificate(ctx context.Context, kube kubernetes.Interface, namespace, name string) ([]tls.Certificate, error) {
+func readCertificate(
+	ctx context.Context, kube kubernetes.Interface, namespace, name string,
+) ([]tls.Certificate, error) {
 	secret, err := kube.CoreV1().Secrets(namespace).Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
-		return nil, fmt.Errorf("the cluster asks for a client certificate, and Secret %s with one cannot be read: %w", name, err)
+		return nil, fmt.Errorf("the cluster asks for a client certificate, and Secret %s with one cannot be read: %w",
+			name, err)
 	}
 	certificate, err := tls.X509KeyPair(secret.Data[corev1.TLSCertKey], secret.Data[corev1.TLSPrivateKeyKey])
 	if err != nil {

@@ -23,7 +23,8 @@ import (
 )
 
 func TestChooseUser(t *testing.T) {
-	const file = "# comment\nuser default off\nuser reader on >read-it +@read\nuser shop on #9f86 >sell-it +@all\nuser hashed on #9f86 +@all\nuser open on nopass\n"
+	const file = "# comment\nuser default off\nuser reader on >read-it +@read\nuser shop on #9f86 >sell-it +@all\n" +
+		"user hashed on #9f86 +@all\nuser open on nopass\n"
 	tests := map[string]struct {
 		file, want     string
 		user, password string
@@ -60,7 +61,10 @@ func TestFindRedisAccess(t *testing.T) {
 	assert.True(t, a.NeedsPassword)
 	assert.Equal(t, "shop", a.User)
 
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: ct.Namespace, Name: "users"}, Data: map[string][]byte{usersKey: []byte("user shop on >sell-it +@all")}}
+	secret := &corev1.Secret{
+		ObjectMeta: metav1.ObjectMeta{Namespace: ct.Namespace, Name: "users"},
+		Data:       map[string][]byte{usersKey: []byte("user shop on >sell-it +@all")},
+	}
 	a, err = FindRedisAccess(t.Context(), kubefake.NewClientset(proxy, secret), c, "")
 	require.NoError(t, err)
 	assert.Equal(t, "sell-it", a.Password)
@@ -110,6 +114,7 @@ func TestPrompt(t *testing.T) {
 		input = input[1:]
 		return line, nil
 	}, &out))
-	assert.Equal(t, "OK\n(error) ERR unknown command\n(error) a double quote is not closed\n1) \"a\"\n2) (integer) 2\n3) 1) (nil)\n   2) b\n", out.String())
+	assert.Equal(t, "OK\n(error) ERR unknown command\n(error) a double quote is not closed\n1) \"a\"\n"+
+		"2) (integer) 2\n3) 1) (nil)\n   2) b\n", out.String())
 	assert.Equal(t, []string{"get never"}, input)
 }

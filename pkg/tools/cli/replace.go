@@ -62,7 +62,8 @@ func replaceEffect(c *observed.Cluster, component naming.Component, pod string, 
 	}
 	text := fmt.Sprintf("PD %s leaves the membership, gets a new volume and joins again.", pod)
 	if component == naming.Store {
-		text = fmt.Sprintf("PD moves the data of %s to the other stores. Then %s gets a new volume, and PD fills it.", pod, pod)
+		text = fmt.Sprintf("PD moves the data of %s to the other stores. Then %s gets a new volume, and PD fills it.",
+			pod, pod)
 	}
 	if c.Object.Spec.PVReclaimPolicy == corev1.PersistentVolumeReclaimDelete {
 		return text + " The old volume is deleted."

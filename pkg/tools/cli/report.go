@@ -47,14 +47,17 @@ const (
 
 // ReportOf gathers a report from a capture, and the logs of the cluster and its operator. What cannot be read is named
 // in the README of the report.
-func ReportOf(ctx context.Context, c *capture.Capture, clients capture.Clients, logs LogReader, version string) (Report, error) {
+func ReportOf(
+	ctx context.Context, c *capture.Capture, clients capture.Clients, logs LogReader, version string,
+) (Report, error) {
 	r := &redactor{}
 	missing := Notes(c, version)
 	for _, name := range secretNames(c) {
 		secret, err := clients.Kube.CoreV1().Secrets(c.Cluster.Namespace).Get(ctx, name, metav1.GetOptions{})
 		if err != nil {
-			missing = append(missing, fmt.Sprintf("Secret %s could not be read, so its content was removed only where it "+
-				"looks like a secret: %v.", name, err))
+			missing = append(missing,
+				fmt.Sprintf("Secret %s could not be read, so its content was removed only where it "+
+					"looks like a secret: %v.", name, err))
 			continue
 		}
 		r.addSecrets(*secret)
@@ -76,7 +79,8 @@ func ReportOf(ctx context.Context, c *capture.Capture, clients capture.Clients, 
 		return nil, err
 	}
 	files := Report{
-		captureFile: all.String(), "events.txt": r.Text(eventList(bare)), "status.txt": r.text(status), "explain.txt": r.text(explanation),
+		captureFile: all.String(), "events.txt": r.Text(eventList(bare)), "status.txt": r.text(status),
+		"explain.txt": r.text(explanation),
 	}
 	for _, p := range append(slices.Clone(c.Pods), operatorPods(ctx, c, clients)...) {
 		missing = append(missing, files.addLogs(ctx, &p, logs, r)...)
@@ -138,7 +142,8 @@ func eventList(c *capture.Capture) string {
 	t := newTable(b)
 	for i := range c.Events {
 		e := &c.Events[i]
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s/%s\tx%d\t%s\n", capture.EventTime(e).UTC().Format(time.RFC3339), e.Type, e.Reason,
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s/%s\tx%d\t%s\n", capture.EventTime(e).UTC().Format(time.RFC3339),
+			e.Type, e.Reason,
 			e.InvolvedObject.Kind, e.InvolvedObject.Name, max(e.Count, 1), strings.Join(strings.Fields(e.Message), " "))
 	}
 	_ = t.Flush() // into memory
@@ -154,7 +159,8 @@ func readme(c *capture.Capture, version string, missing []string) string {
 	fmt.Fprintf(b, "Report on cell cluster %s in namespace %s, %s\n",
 		c.Cluster.Name, c.Cluster.Namespace, c.At.UTC().Format(time.RFC3339))
 	fmt.Fprintf(b, "Operator %s, kubectl-cell %s\n\n", operator, version)
-	fmt.Fprintf(b, "%s holds all objects and PD's answers. %s stands for secrets, values of environment\n", captureFile, removed)
+	fmt.Fprintf(b, "%s holds all objects and PD's answers. %s stands for secrets, values of environment\n",
+		captureFile, removed)
 	b.WriteString("variables and arguments, and annotations of other tools. Keys of the stored data were left out.\n")
 	b.WriteString("Look through the files before you publish them.\n")
 	plan.WriteList(b, "What is missing", missing)
@@ -192,7 +198,9 @@ func (f Report) Write(w io.Writer, folder string, c *capture.Capture) error {
 	zip := gzip.NewWriter(w)
 	archive := tar.NewWriter(zip)
 	for _, name := range slices.Sorted(maps.Keys(f)) {
-		head := &tar.Header{Typeflag: tar.TypeReg, Name: folder + "/" + name, Size: int64(len(f[name])), Mode: 0o644, ModTime: c.At}
+		head := &tar.Header{
+			Typeflag: tar.TypeReg, Name: folder + "/" + name, Size: int64(len(f[name])), Mode: 0o644, ModTime: c.At,
+		}
 		if err := archive.WriteHeader(head); err != nil {
 			return err
 		}

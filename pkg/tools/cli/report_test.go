@@ -48,27 +48,43 @@ func plant(t *testing.T) (*fixture, LogReader) {
 	f := newFixture()
 	c := f.cluster
 	c.Annotations = map[string]string{
-		"example.com/token":                planted["an annotation"],
-		corev1.LastAppliedConfigAnnotation: `{"spec":{"store":{"env":[{"name":"X","value":"` + planted["kubectl's copy of the manifest"] + `"}]}}}`,
+		"example.com/token": planted["an annotation"],
+		corev1.LastAppliedConfigAnnotation: `{"spec":{"store":{"env":[{"name":"X","value":"` +
+			planted["kubectl's copy of the manifest"] + `"}]}}}`,
 	}
-	c.Spec.Store.Env = []corev1.EnvVar{{Name: "KEY", Value: planted["the environment in the spec"]}, {Name: "PIN", Value: planted["a short value in an environment"]}}
+	c.Spec.Store.Env = []corev1.EnvVar{
+		{Name: "KEY", Value: planted["the environment in the spec"]},
+		{Name: "PIN", Value: planted["a short value in an environment"]},
+	}
 	c.Spec.Store.ExtraArgs = []string{"-auth", planted["an argument in the spec"]}
 	c.Spec.Proxy.Gateway.ExtraArgs = []string{"--key=" + planted["an argument of the gateway"]}
 	c.Spec.Proxy.Auth = &v1alpha1.AuthSpec{SecretName: "demo-users"}
 	f.FakeDependencies = ct.Settled(c) // with the templates of this spec
-	sidecar := corev1.Container{Name: "sidecar", Env: []corev1.EnvVar{{Name: "A", Value: planted["the environment of a sidecar"]}},
-		EnvFrom: []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "other"}}}},
-		Args:    []string{"--password", planted["an argument of a sidecar"]}}
+	sidecar := corev1.Container{
+		Name: "sidecar", Env: []corev1.EnvVar{{Name: "A", Value: planted["the environment of a sidecar"]}},
+		EnvFrom: []corev1.EnvFromSource{{
+			SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "other"}},
+		}},
+		Args: []string{"--password", planted["an argument of a sidecar"]},
+	}
 	pod := ct.Pod(c, naming.Store, 0, ct.Ready, ct.AtLocation("default", "node-0"))
 	pod.Spec.Containers = append(pod.Spec.Containers, sidecar)
 	f.Add(pod)
 	f.state.Cells[0].Start = []byte(planted["a key of the stored data"])
 	f.more = []runtime.Object{
 		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: ct.Namespace, Name: "demo-users"},
-			Data: map[string][]byte{usersKey: []byte("user default on >" + planted["a password in a Secret"] + " +@all\n")}},
-		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: ct.Namespace, Name: "other"}, Data: map[string][]byte{"x": []byte(planted["a Secret"])}},
-		&corev1.Event{ObjectMeta: metav1.ObjectMeta{Namespace: ct.Namespace, Name: "e"}, InvolvedObject: corev1.ObjectReference{Kind: "Pod", Name: pod.Name},
-			Message: "failed with " + planted["a Secret"]},
+			Data: map[string][]byte{
+				usersKey: []byte("user default on >" + planted["a password in a Secret"] + " +@all\n"),
+			}},
+		&corev1.Secret{
+			ObjectMeta: metav1.ObjectMeta{Namespace: ct.Namespace, Name: "other"},
+			Data:       map[string][]byte{"x": []byte(planted["a Secret"])},
+		},
+		&corev1.Event{
+			ObjectMeta:     metav1.ObjectMeta{Namespace: ct.Namespace, Name: "e"},
+			InvolvedObject: corev1.ObjectReference{Kind: "Pod", Name: pod.Name},
+			Message:        "failed with " + planted["a Secret"],
+		},
 	}
 	return f, func(_ context.Context, _, _ string, o *corev1.PodLogOptions) ([]byte, error) {
 		if o.Container != string(naming.Store) {
@@ -76,11 +92,13 @@ func plant(t *testing.T) (*fixture, LogReader) {
 		}
 		var b strings.Builder
 		for where, secret := range planted {
-			if where != "a log alone" && where != "a URL in a log" && len(secret) >= minSecretLength && where != "kubectl's copy of the manifest" && where != "a key of the stored data" {
+			if where != "a log alone" && where != "a URL in a log" && len(secret) >= minSecretLength &&
+				where != "kubectl's copy of the manifest" && where != "a key of the stored data" {
 				b.WriteString("connecting with " + secret + "\n")
 			}
 		}
-		b.WriteString(`config: {"password": "` + planted["a log alone"] + "\"}\nGET https://user:" + planted["a URL in a log"] + "@example.com/\nready\n")
+		b.WriteString(`config: {"password": "` + planted["a log alone"] + "\"}\nGET https://user:" +
+			planted["a URL in a log"] + "@example.com/\nready\n")
 		return []byte(b.String()), nil
 	}
 }

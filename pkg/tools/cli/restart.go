@@ -29,7 +29,8 @@ var howRestarts = map[naming.Component]string{
 // Restart returns the change that restarts the pods of some components, as kubectl rollout restart does.
 func Restart(ctx context.Context, c *capture.Capture, version string, components []naming.Component) (*Change, error) {
 	if c.Cluster.Spec.Suspend {
-		return nil, fmt.Errorf("nothing to restart: cluster %s is suspended; its pods start with the current spec after kubectl cell wake %s", c.Cluster.Name, c.Cluster.Name)
+		return nil, fmt.Errorf("nothing to restart: cluster %s is suspended; "+
+			"its pods start with the current spec after kubectl cell wake %s", c.Cluster.Name, c.Cluster.Name)
 	}
 	next := *c
 	next.StatefulSets, next.Deployments = slices.Clone(c.StatefulSets), slices.Clone(c.Deployments)

@@ -29,8 +29,10 @@ var states = map[string]func(f *fixture){
 	"upgrade at work": func(f *fixture) {
 		f.cluster.Status.Phase = v1alpha1.PhaseUpgrade
 		since := metav1.NewTime(ct.Now().Add(-90 * time.Second))
-		f.cluster.Status.Operation = &v1alpha1.Operation{Type: v1alpha1.ReasonRollingUpdate, Target: "demo-store-2", Step: "EvictLeaders",
-			Message: "store 1/3 upgraded; moving the leaders away from pod demo-store-2", Since: &since}
+		f.cluster.Status.Operation = &v1alpha1.Operation{
+			Type: v1alpha1.ReasonRollingUpdate, Target: "demo-store-2", Step: "EvictLeaders",
+			Message: "store 1/3 upgraded; moving the leaders away from pod demo-store-2", Since: &since,
+		}
 		f.outdateStores()
 	},
 	"upgrade waits for a lost store": func(f *fixture) {
@@ -67,7 +69,9 @@ func (f *fixture) outdateStores() {
 
 // setWindows lets updates begin only in a window of an hour.
 func (f *fixture) setWindows(schedule string) {
-	f.cluster.Spec.UpdatePolicy = &v1alpha1.UpdatePolicy{Windows: []v1alpha1.UpdateWindow{{Schedule: schedule, Duration: metav1.Duration{Duration: time.Hour}}}}
+	f.cluster.Spec.UpdatePolicy = &v1alpha1.UpdatePolicy{
+		Windows: []v1alpha1.UpdateWindow{{Schedule: schedule, Duration: metav1.Duration{Duration: time.Hour}}},
+	}
 }
 
 func TestStatus(t *testing.T) {

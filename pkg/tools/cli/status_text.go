@@ -84,7 +84,8 @@ func (s *Status) writeMembers(w io.Writer) {
 		if !m.Healthy {
 			mark = " !"
 		}
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s%s\t%s\n", at[0], at[1], cmp.Or(m.Pod, "-"), m.State, mark, m.Store.columns(m.Component))
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s%s\t%s\n", at[0], at[1], cmp.Or(m.Pod, "-"), m.State, mark,
+			m.Store.columns(m.Component))
 	}
 	_ = t.Flush() // into memory
 	for line := range strings.Lines(table.String()) {

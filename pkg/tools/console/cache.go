@@ -53,14 +53,16 @@ type Cache struct {
 
 // scope holds the caches of one namespace, or of all.
 type scope struct {
-	clusters, statefulSets, deployments, autoscalers, policies, services, configMaps, pods, claims cache.SharedIndexInformer
+	clusters, statefulSets, deployments, autoscalers cache.SharedIndexInformer
+	policies, services, configMaps, pods, claims     cache.SharedIndexInformer
 	// budgets are also those of others, as Kubernetes evicts no pod with two budgets.
 	budgets cache.SharedIndexInformer
 	// events are those about clusters, refusals those that say why a pod was not created.
 	events, refusals cache.SharedIndexInformer
 }
 
-// byCluster is the index of a cluster's objects, by namespace/name. Events have the index byObject, by namespace/kind/name.
+// byCluster is the index of a cluster's objects, by namespace/name. Events have the index byObject, by
+// namespace/kind/name.
 const (
 	byCluster = "cluster"
 	byObject  = "object"
@@ -98,20 +100,23 @@ func newCache(o *Options) (*Cache, error) {
 			clusters:     c.add(cellinformers.NewFilteredCellClusterInformer(o.Cells, ns, 0, indexers(), nil)),
 			statefulSets: c.add(appsinformers.NewFilteredStatefulSetInformer(o.Kube, ns, 0, indexers(), managed)),
 			deployments:  c.add(appsinformers.NewFilteredDeploymentInformer(o.Kube, ns, 0, indexers(), managed)),
-			autoscalers:  c.add(autoscalinginformers.NewFilteredHorizontalPodAutoscalerInformer(o.Kube, ns, 0, indexers(), managed)),
-			policies:     c.add(networkinginformers.NewFilteredNetworkPolicyInformer(o.Kube, ns, 0, indexers(), managed)),
-			services:     c.add(coreinformers.NewFilteredServiceInformer(o.Kube, ns, 0, indexers(), managed)),
-			configMaps:   c.add(coreinformers.NewFilteredConfigMapInformer(o.Kube, ns, 0, indexers(), managed)),
-			pods:         c.add(coreinformers.NewFilteredPodInformer(o.Kube, ns, 0, indexers(), managed)),
-			claims:       c.add(coreinformers.NewFilteredPersistentVolumeClaimInformer(o.Kube, ns, 0, indexers(), managed)),
-			budgets:      c.add(policyinformers.NewFilteredPodDisruptionBudgetInformer(o.Kube, ns, 0, indexers(), nil)),
+			autoscalers: c.add(autoscalinginformers.NewFilteredHorizontalPodAutoscalerInformer(o.Kube, ns,
+				0, indexers(), managed)),
+			policies:   c.add(networkinginformers.NewFilteredNetworkPolicyInformer(o.Kube, ns, 0, indexers(), managed)),
+			services:   c.add(coreinformers.NewFilteredServiceInformer(o.Kube, ns, 0, indexers(), managed)),
+			configMaps: c.add(coreinformers.NewFilteredConfigMapInformer(o.Kube, ns, 0, indexers(), managed)),
+			pods:       c.add(coreinformers.NewFilteredPodInformer(o.Kube, ns, 0, indexers(), managed)),
+			claims: c.add(coreinformers.NewFilteredPersistentVolumeClaimInformer(o.Kube, ns, 0,
+				indexers(), managed)),
+			budgets: c.add(policyinformers.NewFilteredPodDisruptionBudgetInformer(o.Kube, ns, 0, indexers(), nil)),
 			events: c.add(coreinformers.NewFilteredEventInformer(o.Kube, ns, 0, indexers(),
 				matching(fields.Set{"involvedObject.kind": v1alpha1.Kind}))),
 			refusals: c.add(coreinformers.NewFilteredEventInformer(o.Kube, ns, 0, indexers(),
 				matching(fields.Set{"involvedObject.kind": "StatefulSet", "reason": "FailedCreate"}))),
 		}
 	}
-	c.operators = c.add(appsinformers.NewFilteredDeploymentInformer(o.Kube, o.OperatorNamespace, 0, indexers(), labelled(capture.OperatorLabels)))
+	c.operators = c.add(appsinformers.NewFilteredDeploymentInformer(o.Kube, o.OperatorNamespace, 0, indexers(),
+		labelled(capture.OperatorLabels)))
 	if o.ClusterResources {
 		c.nodes = c.add(coreinformers.NewNodeInformer(o.Kube, 0, indexers()))
 		c.volumes = c.add(coreinformers.NewPersistentVolumeInformer(o.Kube, 0, indexers()))
@@ -142,8 +147,8 @@ func (c *Cache) add(informer cache.SharedIndexInformer) cache.SharedIndexInforme
 	return informer
 }
 
-// strip removes what nobody needs. A plan needs the whole spec of pods, and the managed fields of a cluster say when its
-// status was written.
+// strip removes what nobody needs. A plan needs the whole spec of pods, and the managed fields of a cluster say when
+// its status was written.
 func strip(o any) (any, error) {
 	switch x := o.(type) {
 	case *v1alpha1.CellCluster:
@@ -182,8 +187,8 @@ func (c *Cache) Clusters() []*v1alpha1.CellCluster {
 	return out
 }
 
-// Capture returns everything that is known of a cluster except PD's answers, or nil if there is no such cluster. Its objects
-// share their content with the cache, so they must not be modified.
+// Capture returns everything that is known of a cluster except PD's answers, or nil if there is no such cluster. Its
+// objects share their content with the cache, so they must not be modified.
 func (c *Cache) Capture(namespace, name string, now time.Time) *capture.Capture {
 	s, key := c.scopes[namespace], namespace+"/"+name
 	if s == nil {
@@ -218,7 +223,9 @@ func (c *Cache) Capture(namespace, name string, now time.Time) *capture.Capture 
 	}
 	x.Cluster.APIVersion, x.Cluster.Kind = v1alpha1.SchemeGroupVersion.String(), v1alpha1.Kind
 	if c.nodes == nil && x.Options().ClusterResources {
-		x.Unread = append(x.Unread, capture.Unread{What: "nodes", Why: "the console runs with --cluster-resources=false, unlike the operator"})
+		x.Unread = append(x.Unread, capture.Unread{
+			What: "nodes", Why: "the console runs with --cluster-resources=false, unlike the operator",
+		})
 	}
 	x.DropUnrelated()
 	return x

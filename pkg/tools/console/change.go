@@ -30,8 +30,8 @@ var (
 	errOldPlan = errors.New("somebody has changed the spec since this plan was made; look at a new plan")
 )
 
-// userClient returns a client with the rights of whoever has sent a request, or nil without a token. A page of somebody else
-// cannot send this header, and Handler refuses its requests even if a proxy adds it.
+// userClient returns a client with the rights of whoever has sent a request, or nil without a token. A page of somebody
+// else cannot send this header, and Handler refuses its requests even if a proxy adds it.
 func (s *Server) userClient(r *http.Request) (versioned.Interface, error) {
 	token, found := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if s.As == nil || !found {
@@ -69,7 +69,9 @@ func (s *Server) serveChange(w http.ResponseWriter, r *http.Request) {
 		if err != nil {
 			return err
 		}
-		_, err = clusters.Patch(r.Context(), live.Name, types.MergePatchType, conditional, metav1.PatchOptions{FieldManager: "cell-console"})
+		_, err = clusters.Patch(r.Context(), live.Name, types.MergePatchType, conditional, metav1.PatchOptions{
+			FieldManager: "cell-console",
+		})
 		return err
 	})
 	if err != nil {

@@ -59,8 +59,8 @@ type feeds struct {
 	all map[string]*feed
 }
 
-// follow returns a feed. Its first follower starts run, which publishes until its context ends. That happens when the last
-// follower has called leave.
+// follow returns a feed. Its first follower starts run, which publishes until its context ends. That happens when the
+// last follower has called leave.
 func (x *feeds) follow(name string, run func(context.Context, *feed)) (f *feed, leave func()) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

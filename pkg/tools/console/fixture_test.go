@@ -45,9 +45,16 @@ func newFixture(t *testing.T) *fixture {
 		n.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
 		fakes.Add(n, ct.Pod(c, naming.Store, i, ct.Ready, ct.AtLocation(zone, node)))
 	}
-	operator := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "cell-admin", Name: "cell-controller-manager", Labels: maps.Clone(capture.OperatorLabels)}}
+	operator := &appsv1.Deployment{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "cell-admin", Name: "cell-controller-manager", Labels: maps.Clone(capture.OperatorLabels),
+		},
+	}
 	operator.Labels["app.kubernetes.io/version"], operator.Status.ReadyReplicas = "v0.1.0", 1
-	f := &fixture{cluster: c, kube: kubefake.NewClientset(append(fakes.Objects(), operator)...), cells: cellsfake.NewSimpleClientset(c)}
+	f := &fixture{
+		cluster: c, kube: kubefake.NewClientset(append(fakes.Objects(), operator)...),
+		cells: cellsfake.NewSimpleClientset(c),
+	}
 	f.options = Options{
 		Kube: f.kube, Cells: f.cells, ClusterResources: true, OperatorNamespace: "cell-admin", Now: ct.Now,
 		PD: func([]corev1.Pod) pdapi.Factory { return ct.PDFactory(pd) },
@@ -58,7 +65,9 @@ func newFixture(t *testing.T) *fixture {
 func setConditions(c *v1alpha1.CellCluster, kinds ...string) {
 	c.Status.Conditions = nil
 	for _, kind := range kinds {
-		c.Status.Conditions = append(c.Status.Conditions, metav1.Condition{Type: kind, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonAsExpected})
+		c.Status.Conditions = append(c.Status.Conditions, metav1.Condition{
+			Type: kind, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonAsExpected,
+		})
 	}
 }
 

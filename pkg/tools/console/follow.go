@@ -144,19 +144,21 @@ func workIn(c *capture.Capture, e *cli.Explanation) *work {
 	return w
 }
 
-// planAhead makes a new plan of what is left to do whenever the operator has got further. It makes one plan at a time, and
-// the page goes on meanwhile.
+// planAhead makes a new plan of what is left to do whenever the operator has got further. It makes one plan at a time,
+// and the page goes on meanwhile.
 func (x *follower) planAhead(ctx context.Context) {
 	var planned *work
 	every(ctx, refreshInterval, func() {
 		w := x.work.Load()
-		if w != nil && planned != nil && w.progress == planned.progress && w.cluster.At.Sub(planned.cluster.At) < planLifetime {
+		if w != nil && planned != nil && w.progress == planned.progress &&
+			w.cluster.At.Sub(planned.cluster.At) < planLifetime {
 			return
 		}
 		planned = w
 		var next *PlanView
 		if w != nil {
-			if p, err := x.makePlan(ctx, w.cluster, cli.SpecEdit{}, nil); err == nil { // without a plan, the page still shows what the operator does
+			// Without a plan, the page still shows what the operator does.
+			if p, err := x.makePlan(ctx, w.cluster, cli.SpecEdit{}, nil); err == nil {
 				next = planOf(p)
 			}
 		}

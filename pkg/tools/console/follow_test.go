@@ -25,13 +25,15 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/tools/capture"
 )
 
-// While Kubernetes does not answer, each page says how old it is, even that of a suspended cluster, of which PD tells nothing
-// new. This ends when the watches go on, which may be a minute later.
+// While Kubernetes does not answer, each page says how old it is, even that of a suspended cluster, of which PD tells
+// nothing new. This ends when the watches go on, which may be a minute later.
 func TestOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := ct.Cluster("demo", ct.Bootstrapped)
 		c.Spec.Suspend = true
-		c.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionAvailable, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonSuspended}}
+		c.Status.Conditions = []metav1.Condition{{
+			Type: v1alpha1.ConditionAvailable, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonSuspended,
+		}}
 		cells := cellsfake.NewSimpleClientset(c)
 		var down atomic.Bool
 		cells.PrependReactor("list", "cellclusters", func(clienttesting.Action) (bool, runtime.Object, error) {

@@ -12,7 +12,8 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/internal/panics"
 )
 
-// guarded calls f and returns its error. One cluster must not end the console for all, so a panic becomes an error, too.
+// guarded calls f and returns its error. One cluster must not end the console for all, so a panic becomes an error,
+// too.
 func guarded(f func() error) error {
 	err := panics.Recover(f)
 	if panicked := (*panics.Panic)(nil); errors.As(err, &panicked) {

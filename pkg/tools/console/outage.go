@@ -14,8 +14,8 @@ const (
 	// contactInterval is how often Kubernetes is asked for a sign of life.
 	contactInterval = 10 * time.Second
 	contactTimeout  = 3 * time.Second
-	// watchRetryTime is how long client-go at most waits before it repeats a failed watch. So long the caches may be old after
-	// an outage.
+	// watchRetryTime is how long client-go at most waits before it repeats a failed watch. So long the caches may be
+	// old after an outage.
 	watchRetryTime = time.Minute
 )
 

@@ -58,9 +58,11 @@ func (s *Server) servePlan(w http.ResponseWriter, r *http.Request) {
 	answer(w, planAnswer{planOf(p), c.Cluster.Generation})
 }
 
-// readChange reads a request about a cluster, and returns the cluster with the patch that the assignments in the request
-// stand for. If it returns no cluster, it has answered.
-func (s *Server) readChange(w http.ResponseWriter, r *http.Request, request any, set *[]string) (*capture.Capture, []byte) {
+// readChange reads a request about a cluster, and returns the cluster with the patch that the assignments in the
+// request stand for. If it returns no cluster, it has answered.
+func (s *Server) readChange(
+	w http.ResponseWriter, r *http.Request, request any, set *[]string,
+) (*capture.Capture, []byte) {
 	namespace, name := r.PathValue("namespace"), r.PathValue("name")
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxRequest)).Decode(request); err != nil {
 		refuse(w, http.StatusBadRequest, err)
@@ -82,7 +84,9 @@ func (s *Server) readChange(w http.ResponseWriter, r *http.Request, request any,
 }
 
 // makePlan returns the plan of an edit. Kubernetes validates the edit if cells is set.
-func (s *Server) makePlan(ctx context.Context, c *capture.Capture, edit cli.SpecEdit, cells versioned.Interface) (p *plan.Plan, err error) {
+func (s *Server) makePlan(
+	ctx context.Context, c *capture.Capture, edit cli.SpecEdit, cells versioned.Interface,
+) (p *plan.Plan, err error) {
 	ctx, cancel := context.WithTimeout(ctx, planTimeout)
 	defer cancel()
 	select {

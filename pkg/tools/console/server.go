@@ -108,7 +108,9 @@ func (s *Server) Handler(ctx context.Context) http.Handler {
 func localOnly(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if host := (&url.URL{Host: r.Host}).Hostname(); host != "localhost" && net.ParseIP(host) == nil {
-			http.Error(w, "Open the console at localhost or at an IP address. A proxy must not pass on the header Host.", http.StatusMisdirectedRequest)
+			http.Error(w,
+				"Open the console at localhost or at an IP address. A proxy must not pass on the header Host.",
+				http.StatusMisdirectedRequest)
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -117,9 +119,11 @@ func localOnly(next http.Handler) http.Handler {
 
 // policy lets the page load and ask nothing but this server.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
-	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
+	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; " +
+	"trusted-types 'none'"
 
-// requestTimeout limits how long a request may take, from its first byte to the last one of the answer. A plan takes less.
+// requestTimeout limits how long a request may take, from its first byte to the last one of the answer. A plan takes
+// less.
 const requestTimeout = 2 * planTimeout
 
 // limited limits how long requests take and, by headers, what the page may do.
@@ -141,9 +145,12 @@ func limited(next http.Handler) http.Handler {
 const aliveInterval = 10 * time.Second
 
 // serveFeed answers with a stream of states, or with the present one if the client does not ask for a stream.
-func (s *Server) serveFeed(serving context.Context, w http.ResponseWriter, r *http.Request, name string, run func(context.Context, *feed)) {
+func (s *Server) serveFeed(
+	serving context.Context, w http.ResponseWriter, r *http.Request, name string, run func(context.Context, *feed),
+) {
 	if !s.Ready() {
-		http.Error(w, "The console is still reading from Kubernetes; its log says what it may not read.", http.StatusServiceUnavailable)
+		http.Error(w, "The console is still reading from Kubernetes; its log says what it may not read.",
+			http.StatusServiceUnavailable)
 		return
 	}
 	ctx, cancel := context.WithCancel(r.Context())

@@ -84,7 +84,8 @@ func TestStreams(t *testing.T) {
 
 	setConditions(f.cluster, v1alpha1.ConditionDegraded)
 	f.cluster.Status.Message = "store 2 is lost"
-	_, err := f.cells.DeepfabricV1alpha1().CellClusters(ct.Namespace).UpdateStatus(t.Context(), f.cluster, metav1.UpdateOptions{})
+	_, err := f.cells.DeepfabricV1alpha1().CellClusters(ct.Namespace).UpdateStatus(t.Context(), f.cluster,
+		metav1.UpdateOptions{})
 	require.NoError(t, err)
 	changed := nextState[Overview](t, overview).Clusters[0]
 	assert.Equal(t, Degraded, changed.Health)
@@ -93,7 +94,8 @@ func TestStreams(t *testing.T) {
 		state = nextState[Cluster](t, cluster)
 	}
 
-	require.NoError(t, f.cells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Delete(t.Context(), "demo", metav1.DeleteOptions{}))
+	require.NoError(t,
+		f.cells.DeepfabricV1alpha1().CellClusters(ct.Namespace).Delete(t.Context(), "demo", metav1.DeleteOptions{}))
 	assert.Equal(t, "There is no cell cluster demo in namespace ns.", nextState[failure](t, cluster).Error)
 }
 
@@ -117,7 +119,8 @@ func TestCost(t *testing.T) {
 	for request, n := range requests {
 		verb, resource, _ := strings.Cut(request, " ")
 		assert.Contains(t, []string{"list", "watch"}, verb)
-		most := map[string]int{"events": 2, "deployments": 2}[resource] // of clusters and pods, of clusters and the operator
+		// Of clusters and pods, of clusters and the operator.
+		most := map[string]int{"events": 2, "deployments": 2}[resource]
 		assert.LessOrEqual(t, n, max(most, 1), request)
 	}
 	assert.Len(t, requests, 2*14-1, "the resources that the operator watches, and events")
@@ -155,7 +158,8 @@ func TestPanics(t *testing.T) {
 	for state.Explanation == nil {
 		state = nextState[Cluster](t, cluster)
 	}
-	assert.Contains(t, fmt.Sprintf("%+v", state.Explanation), "report the stack trace in the console's log: panic: broken")
+	assert.Contains(t, fmt.Sprintf("%+v", state.Explanation),
+		"report the stack trace in the console's log: panic: broken")
 	code, text := post(t, url+"/clusters/ns/demo/plan", `{"set": ["spec.store.replicas=5"]}`)
 	assert.Equal(t, http.StatusInternalServerError, code)
 	assert.Contains(t, text, "panic: broken")
@@ -224,11 +228,22 @@ func TestPlan(t *testing.T) {
 		code       int
 		want       string
 	}{
-		"not a field":     {"ns/demo", `{"set": ["replicas=5"]}`, nil, http.StatusBadRequest, "write it like spec.store.replicas=5"},
-		"unknown field":   {"ns/demo", `{"set": ["spec.stores=5"]}`, nil, http.StatusUnprocessableEntity, "stores"},
-		"nothing":         {"ns/demo", `{}`, nil, http.StatusBadRequest, "name a field"},
-		"unknown cluster": {"ns/other", `{"set": ["spec.store.replicas=5"]}`, nil, http.StatusNotFound, "There is no cell cluster other"},
-		"another page":    {"ns/demo", `{"set": ["spec.store.replicas=5"]}`, []string{"Sec-Fetch-Site", "cross-site"}, http.StatusForbidden, "cross-origin"},
+		"not a field": {
+			path: "ns/demo", body: `{"set": ["replicas=5"]}`, code: http.StatusBadRequest,
+			want: "write it like spec.store.replicas=5",
+		},
+		"unknown field": {
+			path: "ns/demo", body: `{"set": ["spec.stores=5"]}`, code: http.StatusUnprocessableEntity, want: "stores",
+		},
+		"nothing": {path: "ns/demo", body: `{}`, code: http.StatusBadRequest, want: "name a field"},
+		"unknown cluster": {
+			path: "ns/other", body: `{"set": ["spec.store.replicas=5"]}`, code: http.StatusNotFound,
+			want: "There is no cell cluster other",
+		},
+		"another page": {
+			path: "ns/demo", body: `{"set": ["spec.store.replicas=5"]}`,
+			headers: []string{"Sec-Fetch-Site", "cross-site"}, code: http.StatusForbidden, want: "cross-origin",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			code, text := post(t, url+"/clusters/"+test.path+"/plan", test.body, test.headers...)
@@ -263,12 +278,14 @@ func TestChange(t *testing.T) {
 		return out
 	}
 	users["ben"].PrependReactor("patch", "cellclusters", func(clienttesting.Action) (bool, runtime.Object, error) {
-		return true, nil, apierrors.NewForbidden(schema.GroupResource{Resource: "cellclusters"}, "demo", errors.New("ben may not patch it"))
+		return true, nil, apierrors.NewForbidden(schema.GroupResource{Resource: "cellclusters"}, "demo",
+			errors.New("ben may not patch it"))
 	})
 	conflicts := 1
 	users["anna"].PrependReactor("patch", "cellclusters", func(clienttesting.Action) (bool, runtime.Object, error) {
 		conflicts--
-		return conflicts >= 0, nil, apierrors.NewConflict(schema.GroupResource{Resource: "cellclusters"}, "demo", errors.New("modified"))
+		return conflicts >= 0, nil,
+			apierrors.NewConflict(schema.GroupResource{Resource: "cellclusters"}, "demo", errors.New("modified"))
 	})
 	f.options.As = func(token string) (versioned.Interface, error) { return users[token], nil }
 	_, url = f.start(t)
@@ -299,7 +316,9 @@ func TestChange(t *testing.T) {
 // The page loads nothing from elsewhere, and no other page can contain it.
 func TestPage(t *testing.T) {
 	_, url := newFixture(t).start(t)
-	for path, kind := range map[string]string{"/": "text/html", "/app.js": "text/javascript", "/style.css": "text/css", "/icon.svg": "image/svg+xml"} {
+	for path, kind := range map[string]string{
+		"/": "text/html", "/app.js": "text/javascript", "/style.css": "text/css", "/icon.svg": "image/svg+xml",
+	} {
 		response, err := http.Get(url + path)
 		require.NoError(t, err)
 		text, err := io.ReadAll(response.Body)

@@ -50,7 +50,8 @@ func healthOf(c *v1alpha1.CellCluster) Health {
 	is := func(kind string, status metav1.ConditionStatus) bool {
 		return meta.IsStatusConditionPresentAndEqual(c.Status.Conditions, kind, status)
 	}
-	broken := is(v1alpha1.ConditionDegraded, metav1.ConditionTrue) || is(v1alpha1.ConditionStalled, metav1.ConditionTrue)
+	broken := is(v1alpha1.ConditionDegraded, metav1.ConditionTrue) ||
+		is(v1alpha1.ConditionStalled, metav1.ConditionTrue)
 	switch {
 	case c.DeletionTimestamp != nil:
 		return Working
@@ -98,7 +99,8 @@ type Overview struct {
 	Outage *Outage `json:"outage,omitempty"`
 }
 
-// overviewOf returns the overview of some clusters. operatorOf returns the operator that looks after a namespace, or nil.
+// overviewOf returns the overview of some clusters. operatorOf returns the operator that looks after a namespace, or
+// nil.
 func overviewOf(clusters []*v1alpha1.CellCluster, operatorOf func(namespace string) *capture.Operator) *Overview {
 	o := &Overview{Clusters: []Summary{}}
 	for _, c := range clusters {
@@ -146,11 +148,14 @@ const maxEvents = 15
 
 // clusterOf returns the view of a captured cluster.
 func clusterOf(ctx context.Context, c *capture.Capture) (*Cluster, error) {
-	x := &Cluster{Summary: summaryOf(c.Cluster), Generation: c.Cluster.Generation, Nodes: nodeTroubles(c), Events: eventsOf(c)}
+	x := &Cluster{
+		Summary: summaryOf(c.Cluster), Generation: c.Cluster.Generation, Nodes: nodeTroubles(c), Events: eventsOf(c),
+	}
 	if c.PD == nil && !isSuspended(c.Cluster) {
 		return x, nil
 	}
-	const version = cli.DevelopmentVersion // the console comes with the operator, so nobody needs to compare their versions
+	// The console comes with the operator, so nobody needs to compare their versions.
+	const version = cli.DevelopmentVersion
 	var err error
 	if x.Status, err = cli.StatusOf(ctx, c, version); err != nil {
 		return nil, err

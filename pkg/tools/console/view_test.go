@@ -21,30 +21,51 @@ import (
 )
 
 func TestHealth(t *testing.T) {
-	const ready, available, progressing = v1alpha1.ConditionReady, v1alpha1.ConditionAvailable, v1alpha1.ConditionProgressing
+	const (
+		ready       = v1alpha1.ConditionReady
+		available   = v1alpha1.ConditionAvailable
+		progressing = v1alpha1.ConditionProgressing
+	)
 	notAvailable := func(c *v1alpha1.CellCluster) {
-		c.Status.Conditions = append(c.Status.Conditions, metav1.Condition{Type: available, Status: metav1.ConditionFalse})
+		c.Status.Conditions = append(c.Status.Conditions, metav1.Condition{
+			Type: available, Status: metav1.ConditionFalse,
+		})
 	}
 	for name, test := range map[string]struct {
 		conditions []string
 		change     func(*v1alpha1.CellCluster)
 		want       Health
 	}{
-		"settled":                     {conditions: []string{ready, available}, want: Well},
-		"no report":                   {want: Unseen},
-		"upgrade":                     {conditions: []string{available, progressing}, want: Working},
-		"node drain":                  {conditions: []string{ready, available, progressing}, want: Working},
-		"a store is lost":             {conditions: []string{available, progressing, v1alpha1.ConditionDegraded}, want: Degraded},
-		"the spec cannot be met":      {conditions: []string{available, v1alpha1.ConditionStalled}, want: Degraded},
-		"clients get no answers":      {conditions: []string{v1alpha1.ConditionDegraded}, change: notAvailable, want: NotServing},
-		"paused":                      {conditions: []string{ready, available}, change: ct.Paused, want: Paused},
-		"paused, and a store is lost": {conditions: []string{available, v1alpha1.ConditionDegraded}, change: ct.Paused, want: Degraded},
+		"settled":    {conditions: []string{ready, available}, want: Well},
+		"no report":  {want: Unseen},
+		"upgrade":    {conditions: []string{available, progressing}, want: Working},
+		"node drain": {conditions: []string{ready, available, progressing}, want: Working},
+		"a store is lost": {
+			conditions: []string{available, progressing, v1alpha1.ConditionDegraded}, want: Degraded,
+		},
+		"the spec cannot be met": {conditions: []string{available, v1alpha1.ConditionStalled}, want: Degraded},
+		"clients get no answers": {
+			conditions: []string{v1alpha1.ConditionDegraded}, change: notAvailable, want: NotServing,
+		},
+		"paused": {conditions: []string{ready, available}, change: ct.Paused, want: Paused},
+		"paused, and a store is lost": {
+			conditions: []string{available, v1alpha1.ConditionDegraded}, change: ct.Paused, want: Degraded,
+		},
 		"suspended": {conditions: []string{ready}, change: func(c *v1alpha1.CellCluster) {
-			c.Status.Conditions = append(c.Status.Conditions, metav1.Condition{Type: v1alpha1.ConditionAvailable, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonSuspended})
+			c.Status.Conditions = append(c.Status.Conditions, metav1.Condition{
+				Type: v1alpha1.ConditionAvailable, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonSuspended,
+			})
 		}, want: Suspended},
-		"updates wait for a window":     {conditions: []string{available, progressing}, change: func(c *v1alpha1.CellCluster) { c.Status.Phase = v1alpha1.PhaseWaiting }, want: Waiting},
-		"being deleted":                 {conditions: []string{available}, change: ct.BeingDeleted, want: Working},
-		"created, serves nobody so far": {conditions: []string{progressing}, change: func(c *v1alpha1.CellCluster) { notAvailable(c); c.Status.Phase = v1alpha1.PhaseCreating }, want: Working},
+		"updates wait for a window": {
+			conditions: []string{available, progressing},
+			change:     func(c *v1alpha1.CellCluster) { c.Status.Phase = v1alpha1.PhaseWaiting }, want: Waiting,
+		},
+		"being deleted": {conditions: []string{available}, change: ct.BeingDeleted, want: Working},
+		"created, serves nobody so far": {
+			conditions: []string{progressing},
+			change:     func(c *v1alpha1.CellCluster) { notAvailable(c); c.Status.Phase = v1alpha1.PhaseCreating },
+			want:       Working,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := ct.Cluster("demo")
@@ -79,7 +100,9 @@ func TestOverviewWithoutOperator(t *testing.T) {
 		"No operator manages namespace ns": nil,
 		"The operator has no ready pod":    {Namespace: "cell-admin", Deployment: "cell-controller-manager"},
 	} {
-		o := overviewOf([]*v1alpha1.CellCluster{ct.Cluster("a"), ct.Cluster("b")}, func(string) *capture.Operator { return operator })
+		o := overviewOf([]*v1alpha1.CellCluster{ct.Cluster("a"), ct.Cluster("b")}, func(string) *capture.Operator {
+			return operator
+		})
 		assert.Contains(t, o.Note, want)
 	}
 }
@@ -117,7 +140,9 @@ func TestSameAsKubectl(t *testing.T) {
 func TestSameWordsAsKubectl(t *testing.T) {
 	items := []string{"x"}
 	text := &strings.Builder{}
-	e := cli.Explanation{Operation: &cli.Operation{Blocked: items}, Waits: items, Problems: items, Facts: items, Recent: items}
+	e := cli.Explanation{
+		Operation: &cli.Operation{Blocked: items}, Waits: items, Problems: items, Facts: items, Recent: items,
+	}
 	require.NoError(t, e.WriteText(text))
 	require.NoError(t, (&plan.Plan{RestsOn: items}).WriteText(text))
 	headings := regexp.MustCompile(`(?m)^(.+):$`).FindAllStringSubmatch(text.String(), -1)

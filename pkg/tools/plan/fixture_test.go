@@ -22,14 +22,18 @@ const replicaSize = 96 << 20
 
 // emptyKubernetes is a capture without a cluster.
 func emptyKubernetes(nodes int) *capture.Capture {
-	expand, c := true, &capture.Capture{At: ct.Now(), Operator: &capture.Operator{LauncherImage: ct.LauncherImage, ClusterResources: true}}
+	expand, c := true, &capture.Capture{
+		At: ct.Now(), Operator: &capture.Operator{LauncherImage: ct.LauncherImage, ClusterResources: true},
+	}
 	for i := range nodes {
 		n := ct.Node(fmt.Sprintf("node-%d", i), corev1.LabelTopologyZone, fmt.Sprintf("zone-%d", i%3))
 		n.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
 		c.Nodes = append(c.Nodes, *n)
 	}
 	class := ct.StorageClass("standard")
-	class.AllowVolumeExpansion, class.Annotations = &expand, map[string]string{"storageclass.kubernetes.io/is-default-class": "true"}
+	class.AllowVolumeExpansion, class.Annotations = &expand, map[string]string{
+		"storageclass.kubernetes.io/is-default-class": "true",
+	}
 	c.StorageClasses = []storagev1.StorageClass{*class}
 	return c
 }
@@ -79,7 +83,8 @@ func fillDisks(c *capture.Capture) {
 	}
 }
 
-// spreadCells spreads the replicas evenly over the stores. The store that has created the cells holds all of them otherwise.
+// spreadCells spreads the replicas evenly over the stores. The store that has created the cells holds all of them
+// otherwise.
 func spreadCells(c *capture.Capture) {
 	stores := c.PD.Stores
 	for i := range stores {

@@ -1,16 +1,16 @@
 // Copyright 2026 The Cell Operator Authors.
 // SPDX-License-Identifier: Apache-2.0
 
-// Package plan says what the operator would do. It runs the unchanged operator in a simulated world (package sim), on a copy
-// of a cluster's objects and of PD's answers, with a new spec. What the operator does there is what it would do:
+// Package plan says what the operator would do. It runs the unchanged operator in a simulated world (package sim), on a
+// copy of a cluster's objects and of PD's answers, with a new spec. What the operator does there is what it would do:
 //
 //	c, err := capture.Read(ctx, clients, "cell", "demo")
 //	edited := c.Cluster.DeepCopy()
 //	edited.Spec.Store.Replicas = 5
 //	p, err := plan.Make(ctx, c, edited)
 //
-// A [Recorder] turns the operator's writes into steps. Time passes as in the world, except that PD moves data at once there.
-// How long that takes is estimated.
+// A [Recorder] turns the operator's writes into steps. Time passes as in the world, except that PD moves data at once
+// there. How long that takes is estimated.
 package plan
 
 import (
@@ -64,8 +64,8 @@ const (
 	Waiting End = "Waiting"
 )
 
-// Make returns what the operator would do if a captured cluster had the spec of edited, which must be valid. The cluster need
-// not exist yet: then the capture holds only what else is known.
+// Make returns what the operator would do if a captured cluster had the spec of edited, which must be valid. The
+// cluster need not exist yet: then the capture holds only what else is known.
 func Make(ctx context.Context, captured *capture.Capture, edited *v1alpha1.CellCluster) (*Plan, error) {
 	if err := checkSize(&edited.Spec); err != nil {
 		return nil, err
@@ -77,13 +77,16 @@ func Make(ctx context.Context, captured *capture.Capture, edited *v1alpha1.CellC
 	complete := edited.DeepCopy()
 	v1alpha1.SetDefaults(complete)
 	heartbeat := complete.Spec.Store.Config.CellHeartbeatInterval.Duration
-	p := &Plan{Cluster: edited.Namespace + "/" + edited.Name, Steps: []*Step{}, RestsOn: restsOn(captured, c, heartbeat)}
+	p := &Plan{
+		Cluster: edited.Namespace + "/" + edited.Name, Steps: []*Step{}, RestsOn: restsOn(captured, c, heartbeat),
+	}
 	if c.PD.IsSuspended() && c.IsBootstrapped() {
 		c.SetPDState(rememberedPD(c))
 		p.RestsOn = append(p.RestsOn, "the members that the status remembers, since PD is suspended")
 	}
 	if why := c.CheckPD(); why != nil && c.IsBootstrapped() {
-		p.End, p.EndMessage = Waiting, why.Error()+"; until that changes, the operator restarts and moves nothing, and nothing can be planned"
+		p.End, p.EndMessage = Waiting,
+			why.Error()+"; until that changes, the operator restarts and moves nothing, and nothing can be planned"
 		return p, nil
 	}
 	s, err := newSimulation(captured, c, edited)
@@ -102,8 +105,8 @@ func Make(ctx context.Context, captured *capture.Capture, edited *v1alpha1.CellC
 	return p, nil
 }
 
-// maxMembers is how many PDs, stores or proxies a plan can have, since each of them is simulated. Kubernetes accepts no more
-// either, but some plans are for a spec that it has not checked.
+// maxMembers is how many PDs, stores or proxies a plan can have, since each of them is simulated. Kubernetes accepts no
+// more either, but some plans are for a spec that it has not checked.
 const maxMembers = 1000
 
 func checkSize(s *v1alpha1.CellClusterSpec) error {
@@ -114,7 +117,10 @@ func checkSize(s *v1alpha1.CellClusterSpec) error {
 		{"spec.pd.replicas", s.PD.Replicas},
 		{"spec.store.replicas", s.Store.Replicas},
 		{"spec.proxy.replicas", ptr.Deref(s.Proxy.Replicas, 0)},
-		{"spec.proxy.autoscaling.minReplicas", ptr.Deref(ptr.Deref(s.Proxy.Autoscaling, v1alpha1.AutoscalingSpec{}).MinReplicas, 0)},
+		{
+			"spec.proxy.autoscaling.minReplicas",
+			ptr.Deref(ptr.Deref(s.Proxy.Autoscaling, v1alpha1.AutoscalingSpec{}).MinReplicas, 0),
+		},
 	}
 	for _, x := range sizes {
 		if x.size > maxMembers {
@@ -124,7 +130,8 @@ func checkSize(s *v1alpha1.CellClusterSpec) error {
 	return nil
 }
 
-// rememberedPD returns what the status remembers of a suspended PD. Nobody knows the cells, so a single one stands for all.
+// rememberedPD returns what the status remembers of a suspended PD. Nobody knows the cells, so a single one stands for
+// all.
 func rememberedPD(c *observed.Cluster) *pdstate.Snapshot {
 	s := capture.LastAnswer(c, c.Now)
 	s.Err = nil
@@ -191,14 +198,17 @@ func restsOn(captured *capture.Capture, c *observed.Cluster, heartbeat time.Dura
 		for _, m := range c.Stores() {
 			used += m.Store.UsedSize
 		}
-		out = append(out, fmt.Sprintf("PD's answer at that time: %d stores with %d cells, and %s on their disks", len(c.Stores()), c.PDState.System.CellCount, FormatBytes(used)))
+		out = append(out, fmt.Sprintf("PD's answer at that time: %d stores with %d cells, and %s on their disks",
+			len(c.Stores()), c.PDState.System.CellCount, FormatBytes(used)))
 	}
 	for _, u := range captured.Unread {
 		out = append(out, fmt.Sprintf("incomplete data, without %s: %s", u.What, strings.TrimSuffix(u.Why, ".")))
 	}
 	return append(out,
-		"the assumption that nothing else changes or fails, and that a pod that fails now keeps failing until its spec changes",
+		"the assumption that nothing else changes or fails, and that a pod that fails now keeps failing until its "+
+			"spec changes",
 		"the assumption that the nodes have room for new pods, and already have their images",
-		fmt.Sprintf("an estimate of %v for each leader that moves (spec.store.config.cellHeartbeatInterval), and of %s/s for data", heartbeat, FormatBytes(CopyRate)),
+		fmt.Sprintf("an estimate of %v for each leader that moves (spec.store.config.cellHeartbeatInterval), "+
+			"and of %s/s for data", heartbeat, FormatBytes(CopyRate)),
 	)
 }

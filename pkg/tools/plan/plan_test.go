@@ -57,15 +57,22 @@ func TestPlans(t *testing.T) {
 			s.Store.Requests = &v1alpha1.ResourceRequirement{CPU: &q}
 		}, end: Ready},
 		"larger-volumes": {edit: func(s *spec) { s.Store.Requests = storage("100Gi") }, end: Ready},
-		"service-type":   {edit: func(s *spec) { s.Proxy.Service = &v1alpha1.ServiceSpec{Type: "NodePort"} }, end: Ready},
-		"cordoned-node":  {prepare: cordon("demo-store-1"), end: Ready},
+		"service-type": {
+			edit: func(s *spec) { s.Proxy.Service = &v1alpha1.ServiceSpec{Type: "NodePort"} }, end: Ready,
+		},
+		"cordoned-node": {prepare: cordon("demo-store-1"), end: Ready},
 		"approval": {edit: func(s *spec) {
 			s.Store.Image, s.UpdatePolicy = "store:2", &v1alpha1.UpdatePolicy{Mode: v1alpha1.ManualUpdates}
 		}, end: Ready},
-		"paused":         {edit: func(s *spec) { s.Paused, s.Store.Image = true, "store:2" }, end: Paused},
-		"suspended":      {edit: func(s *spec) { s.Suspend = true }, end: Suspended},
-		"failing-store":  {prepare: crash("demo-store-1"), edit: func(s *spec) { s.Store.Image = "store:2" }, end: Ready},
-		"pd-unreachable": {prepare: func(c *capture.Capture) { c.PD.Err = errors.New("connection refused") }, edit: func(s *spec) { s.Store.Image = "store:2" }, end: Waiting},
+		"paused":    {edit: func(s *spec) { s.Paused, s.Store.Image = true, "store:2" }, end: Paused},
+		"suspended": {edit: func(s *spec) { s.Suspend = true }, end: Suspended},
+		"failing-store": {
+			prepare: crash("demo-store-1"), edit: func(s *spec) { s.Store.Image = "store:2" }, end: Ready,
+		},
+		"pd-unreachable": {
+			prepare: func(c *capture.Capture) { c.PD.Err = errors.New("connection refused") },
+			edit:    func(s *spec) { s.Store.Image = "store:2" }, end: Waiting,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -116,7 +123,8 @@ func compareGolden(t *testing.T, path, have string) {
 	}
 	want, err := os.ReadFile(path)
 	require.NoError(t, err, "run the test with -update to write it")
-	assert.Equal(t, string(want), have, "%s differs; if that is meant, run the test with -update and look at the difference", path)
+	assert.Equal(t, string(want), have,
+		"%s differs; if that is meant, run the test with -update and look at the difference", path)
 }
 
 // cordon cordons the node of a pod.
@@ -138,7 +146,11 @@ func crash(pod string) func(*capture.Capture) {
 			}
 		}
 		s := &p.Status.ContainerStatuses[0]
-		s.Ready, s.RestartCount, s.State = false, 7, corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff", Message: "back-off restarting failed container"}}
+		s.Ready, s.RestartCount, s.State = false, 7, corev1.ContainerState{
+			Waiting: &corev1.ContainerStateWaiting{
+				Reason: "CrashLoopBackOff", Message: "back-off restarting failed container",
+			},
+		}
 		for i := range c.PD.Stores {
 			if store := &c.PD.Stores[i]; strings.Contains(store.Address, "127.1.0.1:") {
 				store.LastHeartbeat = c.At.Add(-10 * time.Minute)

@@ -78,7 +78,8 @@ func (r *Recorder) record(steps ...*Step) {
 	for _, s := range steps {
 		if n := len(r.steps); n > 0 {
 			last := r.steps[n-1]
-			repeated := last.Action == s.Action && slices.Equal(last.Members, s.Members) && slices.Equal(last.Objects, s.Objects)
+			repeated := last.Action == s.Action && slices.Equal(last.Members, s.Members) &&
+				slices.Equal(last.Objects, s.Objects)
 			if repeated || last.Action == s.Action && collective[s.Action] && last.detail == s.detail {
 				last.Members, last.Objects = addNew(last.Members, s.Members), addNew(last.Objects, s.Objects)
 				continue
@@ -121,7 +122,8 @@ type patch struct {
 // kinds are the kinds of the objects that the operator owns as a whole.
 var kinds = map[string]string{
 	"services": "Service", "configmaps": "ConfigMap", "statefulsets": "StatefulSet", "deployments": "Deployment",
-	"poddisruptionbudgets": "PodDisruptionBudget", "horizontalpodautoscalers": "HorizontalPodAutoscaler", "networkpolicies": "NetworkPolicy",
+	"poddisruptionbudgets": "PodDisruptionBudget", "horizontalpodautoscalers": "HorizontalPodAutoscaler",
+	"networkpolicies": "NetworkPolicy",
 }
 
 // kubernetesSteps returns the steps that a request to Kubernetes stands for. Bookkeeping is none.
@@ -184,7 +186,8 @@ func (r *Recorder) restartStep(pod string) *Step {
 	if p.Spec.NodeName != "" {
 		s.detail = " on " + p.Spec.NodeName
 	}
-	if c := sim.Read[corev1.PersistentVolumeClaim](r.world.API, ns, naming.DataVolume+"-"+pod); c != nil && c.DeletionTimestamp != nil {
+	c := sim.Read[corev1.PersistentVolumeClaim](r.world.API, ns, naming.DataVolume+"-"+pod)
+	if c != nil && c.DeletionTimestamp != nil {
 		s.Action = ReplacePod
 	}
 	set := sim.Read[appsv1.StatefulSet](r.world.API, ns, pod[:strings.LastIndexByte(pod, '-')])
@@ -201,16 +204,18 @@ func (r *Recorder) restartStep(pod string) *Step {
 
 func podOfClaim(claim string) string { return strings.TrimPrefix(claim, naming.DataVolume+"-") }
 
-// volumeSteps returns the step of a patched claim or volume. Labels and marks are bookkeeping, and so are the settings of
-// new volumes.
+// volumeSteps returns the step of a patched claim or volume. Labels and marks are bookkeeping, and so are the settings
+// of new volumes.
 func (r *Recorder) volumeSteps(q sim.Request, p *patch) []*Step {
 	s := &Step{Action: KeepVolumes}
 	if q.Resource == "persistentvolumes" {
 		v := sim.Read[corev1.PersistentVolume](r.world.API, "", q.Name)
-		if v == nil || v.Spec.ClaimRef == nil || p.Spec.PersistentVolumeReclaimPolicy == "" || !v.CreationTimestamp.Time.Before(r.begun) {
+		if v == nil || v.Spec.ClaimRef == nil || p.Spec.PersistentVolumeReclaimPolicy == "" ||
+			!v.CreationTimestamp.Time.Before(r.begun) {
 			return nil
 		}
-		s.Members, s.detail = []string{podOfClaim(v.Spec.ClaimRef.Name)}, "without its claim, a volume has the policy "+p.Spec.PersistentVolumeReclaimPolicy
+		s.Members, s.detail = []string{podOfClaim(v.Spec.ClaimRef.Name)},
+			"without its claim, a volume has the policy "+p.Spec.PersistentVolumeReclaimPolicy
 		return []*Step{s}
 	}
 	c := sim.Read[corev1.PersistentVolumeClaim](r.world.API, r.world.Cluster().Namespace, q.Name)
@@ -266,11 +271,13 @@ func (r *Recorder) deploymentSteps(name string, p *patch) []*Step {
 		return []*Step{{Action: ScaleProxies, detail: fmt.Sprintf("from 0 to %d", ptr.Deref(p.Spec.Replicas, 1))}}
 	}
 	var steps []*Step
-	if have, want := ptr.Deref(d.Spec.Replicas, 1), ptr.Deref(p.Spec.Replicas, ptr.Deref(d.Spec.Replicas, 1)); have != want {
+	have, want := ptr.Deref(d.Spec.Replicas, 1), ptr.Deref(p.Spec.Replicas, ptr.Deref(d.Spec.Replicas, 1))
+	if have != want {
 		steps = append(steps, &Step{Action: ScaleProxies, detail: fmt.Sprintf("from %d to %d", have, want)})
 	}
 	next := &p.Spec.Template
-	if len(next.Spec.Containers) > 0 && desired.RestartHash(next.Metadata.Annotations) != desired.RestartHash(d.Spec.Template.Annotations) {
+	if len(next.Spec.Containers) > 0 &&
+		desired.RestartHash(next.Metadata.Annotations) != desired.RestartHash(d.Spec.Template.Annotations) {
 		s := &Step{Action: RestartProxies, spec: "the new spec"}
 		if image := next.Spec.Containers[0].Image; image != d.Spec.Template.Spec.Containers[0].Image {
 			s.spec = "image " + image

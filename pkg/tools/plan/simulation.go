@@ -103,7 +103,8 @@ func (s *simulation) run(ctx context.Context) error {
 			}
 			s.clock.Step(min(max(quiet/4, sim.StepDuration), longestStep))
 		}
-		return fmt.Errorf("the cluster does not come to rest in %v: %s", s.clock.Since(s.lastChange), s.readCluster().Status.Message)
+		return fmt.Errorf("the cluster does not come to rest in %v: %s", s.clock.Since(s.lastChange),
+			s.readCluster().Status.Message)
 	})
 }
 
@@ -155,8 +156,8 @@ func (s *simulation) showChanges() error {
 	return nil
 }
 
-// recordWait notes what the operator waits for, by the result of a sync that has done nothing. It keeps the first message of
-// each reason, since most of the others differ only in their numbers.
+// recordWait notes what the operator waits for, by the result of a sync that has done nothing. It keeps the first
+// message of each reason, since most of the others differ only in their numbers.
 func (s *simulation) recordWait(r *manager.Result) {
 	var wait manager.Cause
 	if r.Operation != nil {

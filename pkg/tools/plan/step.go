@@ -40,8 +40,8 @@ const (
 	// ScaleProxies changes the number of proxies. RestartProxies replaces them one after another.
 	ScaleProxies   Action = "ScaleProxies"
 	RestartProxies Action = "RestartProxies"
-	// GrowVolumes, DeleteVolumes and KeepVolumes change volume claims. KeepVolumes sets what happens to claims and volumes
-	// when they are no longer needed.
+	// GrowVolumes, DeleteVolumes and KeepVolumes change volume claims. KeepVolumes sets what happens to claims and
+	// volumes when they are no longer needed.
 	GrowVolumes   Action = "GrowVolumes"
 	DeleteVolumes Action = "DeleteVolumes"
 	KeepVolumes   Action = "KeepVolumes"
@@ -75,7 +75,8 @@ type Step struct {
 
 // collective are the actions that affect many things at once. Such writes in a row are a single step.
 var collective = map[Action]bool{
-	WriteObjects: true, DeleteObjects: true, AddPods: true, StopPods: true, AllowEviction: true, GrowVolumes: true, DeleteVolumes: true, KeepVolumes: true,
+	WriteObjects: true, DeleteObjects: true, AddPods: true, StopPods: true, AllowEviction: true, GrowVolumes: true,
+	DeleteVolumes: true, KeepVolumes: true,
 }
 
 // describe returns the message of a step.

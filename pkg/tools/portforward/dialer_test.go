@@ -97,7 +97,10 @@ func TestPDs(t *testing.T) {
 	d := NewDialer(config, kube)
 	defer d.Close()
 
-	pod := corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "cell", Name: "demo-pd-0", UID: "1"}, Status: corev1.PodStatus{PodIP: "10.0.0.1"}}
+	pod := corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "cell", Name: "demo-pd-0", UID: "1"},
+		Status:     corev1.PodStatus{PodIP: "10.0.0.1"},
+	}
 	client := d.PDs([]corev1.Pod{pod})([]string{"http://10.0.0.1:2379"})
 	defer client.Close()
 	endpoint, _, err := client.Leader(t.Context())

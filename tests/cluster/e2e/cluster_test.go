@@ -124,7 +124,8 @@ func checkPodsServe(t *testing.T, m *clusterTool, s cluster.Status, client strin
 // podOn returns the name and the address of the test's pod on a node.
 func podOn(t *testing.T, s cluster.Status, node string) (name, ip string) {
 	t.Helper()
-	out := kubectl(t, s, "", "get", "pods", "--field-selector=spec.nodeName="+node, "-o", "jsonpath={.items[0].metadata.name} {.items[0].status.podIP}")
+	out := kubectl(t, s, "", "get", "pods", "--field-selector=spec.nodeName="+node, "-o",
+		"jsonpath={.items[0].metadata.name} {.items[0].status.podIP}")
 	name, ip, _ = strings.Cut(out, " ")
 	require.NotEmpty(t, ip)
 	return name, ip
@@ -144,7 +145,8 @@ func checkStopAndStart(t *testing.T, m *clusterTool, s cluster.Status, client st
 	require.NoError(t, checkPodAnswers(m, client, ip))
 	m.mustRun(t, "node", "stop", "node-2")
 	assert.Equal(t, "stopped", m.status(t).Nodes[1].State)
-	assert.ErrorContains(t, checkPodAnswers(m, client, ip), "deadline exceeded", "a dead machine refuses nothing: it is silent")
+	assert.ErrorContains(t, checkPodAnswers(m, client, ip), "deadline exceeded",
+		"a dead machine refuses nothing: it is silent")
 	out, err := m.tryRun("node", "start", "node-1")
 	assert.Error(t, err, "node-1 is not stopped")
 	assert.Contains(t, out, "not stopped")
@@ -153,7 +155,8 @@ func checkStopAndStart(t *testing.T, m *clusterTool, s cluster.Status, client st
 	m.mustRun(t, "node", "start", "node-2")
 	t.Logf("node start took %s", time.Since(begin))
 	eventually(t, "the pod is back", func() error {
-		restarts := kubectl(t, s, "", "get", "pod", pod, "-o", "jsonpath={.status.containerStatuses[0].restartCount}{.status.containerStatuses[0].ready}")
+		restarts := kubectl(t, s, "", "get", "pod", pod, "-o",
+			"jsonpath={.status.containerStatuses[0].restartCount}{.status.containerStatuses[0].ready}")
 		if restarts != "1true" {
 			return fmt.Errorf("restarts and readiness: %s", restarts)
 		}

@@ -70,7 +70,8 @@ func (c *Cluster) runHelm(t *testing.T, verb string, args []string) {
 // Uninstall uninstalls the release and waits until only the cluster's volume claims are left.
 func (c *Cluster) Uninstall(t *testing.T) {
 	t.Helper()
-	c.w.Kubectl(t, "--namespace="+c.Namespace, "annotate", "cellcluster", c.Name, naming.AnnotationAllowDeletion+"=true")
+	c.w.Kubectl(t, "--namespace="+c.Namespace, "annotate", "cellcluster", c.Name,
+		naming.AnnotationAllowDeletion+"=true")
 	c.w.Helm(t, "uninstall", c.Release, "--namespace="+c.Namespace)
 	Eventually(t, "cluster "+c.Name+" is gone", func() error {
 		if left := c.ObjectUIDs(t); len(left) > 0 {
@@ -106,7 +107,8 @@ func (c *Cluster) AwaitReadyWithin(t *testing.T, limit time.Duration) *v1alpha1.
 		case ready == nil || ready.ObservedGeneration != last.Generation:
 			return errors.New("the operator has not looked at it yet")
 		case ready.Status != metav1.ConditionTrue:
-			return fmt.Errorf("%s: %s; phase %s, message %q", ready.Reason, ready.Message, last.Status.Phase, last.Status.Message)
+			return fmt.Errorf("%s: %s; phase %s, message %q", ready.Reason, ready.Message,
+				last.Status.Phase, last.Status.Message)
 		}
 		return nil
 	})

@@ -107,7 +107,8 @@ func (w *Environment) LoadProgram(t *testing.T, program, image string) {
 	text += fmt.Sprintf("ENTRYPOINT [%q]\n", "/usr/local/bin/"+name)
 	file, archive := filepath.Join(dir, "Dockerfile"), filepath.Join(dir, "image.tar")
 	require.NoError(t, os.WriteFile(file, []byte(text), 0o644))
-	out, err := exec.CommandContext(t.Context(), filepath.Join(w.Root, "hack", "image.sh"), file, dir, image, archive).CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), filepath.Join(w.Root, "hack", "image.sh"), file, dir, image,
+		archive).CombinedOutput()
 	require.NoError(t, err, string(out))
 	require.NoError(t, w.LoadImages(t.Context(), archive))
 }
@@ -130,7 +131,8 @@ func loaderOf(t *testing.T, program string) string {
 
 // ClusterEnv returns an environment in which kubectl, kubectl cell and helm use the cluster.
 func (w *Environment) ClusterEnv() []string {
-	return append(os.Environ(), "KUBECONFIG="+w.Kubeconfig, "PATH="+w.Bin+":"+filepath.Join(w.Root, "_out", "bin")+":"+os.Getenv("PATH"))
+	return append(os.Environ(), "KUBECONFIG="+w.Kubeconfig,
+		"PATH="+w.Bin+":"+filepath.Join(w.Root, "_out", "bin")+":"+os.Getenv("PATH"))
 }
 
 // TryRun runs one of the cluster's programs, such as kubectl or helm, in the project's root folder.
@@ -163,7 +165,8 @@ func (w *Environment) Kubectl(t *testing.T, args ...string) string {
 // ForwardPort runs kubectl port-forward until the test ends, and returns the local address.
 func (w *Environment) ForwardPort(t *testing.T, namespace, target string, port int) (address string) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), filepath.Join(w.Bin, "kubectl"), "--namespace="+namespace, "port-forward", target, fmt.Sprint(":", port))
+	cmd := exec.CommandContext(t.Context(), filepath.Join(w.Bin, "kubectl"), "--namespace="+namespace,
+		"port-forward", target, fmt.Sprint(":", port))
 	cmd.Env, cmd.Stderr = w.ClusterEnv(), t.Output()
 	out, err := cmd.StdoutPipe()
 	require.NoError(t, err)

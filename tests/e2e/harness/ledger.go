@@ -99,7 +99,8 @@ func (c *Cluster) RunNodeLoss(t *testing.T, name, prefix string, nodes []string,
 // runWithLedger calls act under the load of a ledger whose clients connect to the proxies' Service.
 func (c *Cluster) runWithLedger(t *testing.T, prefix string, act func()) (ledger.Report, ledger.Verdict) {
 	t.Helper()
-	return c.runWithLedgerAt(t, fmt.Sprintf("%s:%d", naming.ServiceHost(c.Namespace, c.Name, naming.Proxy), naming.ProxyRedisPort), prefix, act)
+	return c.runWithLedgerAt(t,
+		fmt.Sprintf("%s:%d", naming.ServiceHost(c.Namespace, c.Name, naming.Proxy), naming.ProxyRedisPort), prefix, act)
 }
 
 // runWithLedgerAt is runWithLedger for clients that connect to a given address.
@@ -112,7 +113,8 @@ func (c *Cluster) runWithLedgerAt(t *testing.T, address, prefix string, act func
 	func() {
 		defer func() {
 			report = l.Stop()
-			t.Logf("%s: %s; begun at %s; the longest waits: %s", prefix, report, began.Format(time.TimeOnly), strings.Join(report.Slowest, "; "))
+			t.Logf("%s: %s; begun at %s; the longest waits: %s", prefix, report, began.Format(time.TimeOnly),
+				strings.Join(report.Slowest, "; "))
 			for _, f := range report.Failed[:min(len(report.Failed), 20)] {
 				t.Logf("%s: failed attempt %s", prefix, f)
 			}
@@ -134,7 +136,8 @@ func newLedgerClient(address string) ledger.Client {
 	return redisClient{redis.NewClient(&redis.Options{
 		Addr:     address,
 		Protocol: 2, DisableIdentity: true, MaxRetries: -1, DialerRetries: 1, PoolSize: 1,
-		ContextTimeoutEnabled: true, DialTimeout: attemptTimeout, ReadTimeout: attemptTimeout, WriteTimeout: attemptTimeout,
+		ContextTimeoutEnabled: true, DialTimeout: attemptTimeout, ReadTimeout: attemptTimeout,
+		WriteTimeout: attemptTimeout,
 	})}
 }
 

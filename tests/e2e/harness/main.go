@@ -180,7 +180,10 @@ func (w *Environment) startKubernetes(ctx context.Context, o Options) error {
 	if err := w.removeKubernetes(ctx); err != nil {
 		return err
 	}
-	args := []string{"--output=json", "up", fmt.Sprintf("--nodes=%d", cmp.Or(o.Nodes, 3)), fmt.Sprintf("--volumes-per-node=%d", o.VolumesPerNode)}
+	args := []string{
+		"--output=json", "up", fmt.Sprintf("--nodes=%d", cmp.Or(o.Nodes, 3)),
+		fmt.Sprintf("--volumes-per-node=%d", o.VolumesPerNode),
+	}
 	for _, arg := range o.Args {
 		args = append(args, "--arg="+arg)
 	}

@@ -26,22 +26,30 @@ func TestPolicyRules(t *testing.T) {
 	}
 	tcp := func(numbers ...int32) (ports []networkingv1.NetworkPolicyPort) {
 		for _, n := range numbers {
-			ports = append(ports, networkingv1.NetworkPolicyPort{Protocol: new(corev1.ProtocolTCP), Port: new(intstr.FromInt32(n))})
+			ports = append(ports, networkingv1.NetworkPolicyPort{
+				Protocol: new(corev1.ProtocolTCP), Port: new(intstr.FromInt32(n)),
+			})
 		}
 		return ports
 	}
-	policy := networkingv1.NetworkPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "p"}, Spec: networkingv1.NetworkPolicySpec{
-		PodSelector: *app("db"),
-		Ingress: []networkingv1.NetworkPolicyIngressRule{
-			{From: []networkingv1.NetworkPolicyPeer{{PodSelector: app("db")}}, Ports: tcp(1)},
-			{Ports: tcp(3, 2)},
-			{From: []networkingv1.NetworkPolicyPeer{{NamespaceSelector: app("b"), PodSelector: app("web")}}, Ports: tcp(4)},
-			{From: []networkingv1.NetworkPolicyPeer{{NamespaceSelector: &metav1.LabelSelector{}}}, Ports: tcp(5)},
-			{From: []networkingv1.NetworkPolicyPeer{{PodSelector: app("none")}}, Ports: tcp(6)},
+	policy := networkingv1.NetworkPolicy{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "p"}, Spec: networkingv1.NetworkPolicySpec{
+			PodSelector: *app("db"),
+			Ingress: []networkingv1.NetworkPolicyIngressRule{
+				{From: []networkingv1.NetworkPolicyPeer{{PodSelector: app("db")}}, Ports: tcp(1)},
+				{Ports: tcp(3, 2)},
+				{
+					From:  []networkingv1.NetworkPolicyPeer{{NamespaceSelector: app("b"), PodSelector: app("web")}},
+					Ports: tcp(4),
+				},
+				{From: []networkingv1.NetworkPolicyPeer{{NamespaceSelector: &metav1.LabelSelector{}}}, Ports: tcp(5)},
+				{From: []networkingv1.NetworkPolicyPeer{{PodSelector: app("none")}}, Ports: tcp(6)},
+			},
 		},
-	}}
+	}
 	namespaces := []corev1.Namespace{
-		{ObjectMeta: metav1.ObjectMeta{Name: "a"}}, {ObjectMeta: metav1.ObjectMeta{Name: "b", Labels: map[string]string{"app": "b"}}},
+		{ObjectMeta: metav1.ObjectMeta{Name: "a"}},
+		{ObjectMeta: metav1.ObjectMeta{Name: "b", Labels: map[string]string{"app": "b"}}},
 	}
 	ended := pod("a", "db", "10.0.0.9")
 	ended.Status.Phase = corev1.PodFailed

@@ -84,7 +84,8 @@ func (c *Cluster) KeepKilling(t *testing.T, component naming.Component, d time.D
 // empty volume.
 func (c *Cluster) WipeVolume(t *testing.T, component naming.Component, pod string) {
 	t.Helper()
-	claim, err := c.w.Kube.CoreV1().PersistentVolumeClaims(c.Namespace).Get(t.Context(), "data-"+pod, metav1.GetOptions{})
+	claim, err := c.w.Kube.CoreV1().PersistentVolumeClaims(c.Namespace).Get(t.Context(),
+		"data-"+pod, metav1.GetOptions{})
 	require.NoError(t, err)
 	volume, err := c.w.Kube.CoreV1().PersistentVolumes().Get(t.Context(), claim.Spec.VolumeName, metav1.GetOptions{})
 	require.NoError(t, err)
@@ -120,7 +121,9 @@ func (w *Environment) CrashOperator(t *testing.T) {
 			}
 		}
 		now := int64(0)
-		err := w.Kube.CoreV1().Pods(OperatorNamespace).Delete(t.Context(), p.Name, metav1.DeleteOptions{GracePeriodSeconds: &now})
+		err := w.Kube.CoreV1().Pods(OperatorNamespace).Delete(t.Context(), p.Name, metav1.DeleteOptions{
+			GracePeriodSeconds: &now,
+		})
 		if !apierrors.IsNotFound(err) {
 			require.NoError(t, err)
 		}

@@ -20,7 +20,8 @@ var clusterKinds = []string{
 func (c *Cluster) ObjectUIDs(t *testing.T) map[string]string {
 	t.Helper()
 	objects := c.listUIDs(t, strings.Join(clusterKinds, ","), naming.LabelInstance+"="+c.Name)
-	cluster := c.w.Kubectl(t, "--namespace="+c.Namespace, "get", "cellclusters", "--ignore-not-found", "--field-selector=metadata.name="+c.Name,
+	cluster := c.w.Kubectl(t, "--namespace="+c.Namespace, "get", "cellclusters", "--ignore-not-found",
+		"--field-selector=metadata.name="+c.Name,
 		"--output", `jsonpath={.items[*].metadata.uid}`)
 	if cluster != "" {
 		objects["CellCluster/"+c.Name] = cluster

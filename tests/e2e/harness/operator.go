@@ -46,7 +46,8 @@ func (w *Environment) EnsureOperator(t *testing.T) {
 	if defaultOperator.installed {
 		return
 	}
-	w.Helm(t, "install", OperatorRelease, "charts/cell-operator", "--namespace="+OperatorNamespace, "--create-namespace")
+	w.Helm(t, "install", OperatorRelease, "charts/cell-operator",
+		"--namespace="+OperatorNamespace, "--create-namespace")
 	defaultOperator.installed = true
 	w.AwaitOperatorRollout(t)
 }
@@ -56,7 +57,8 @@ func (w *Environment) EnsureOperator(t *testing.T) {
 func (w *Environment) InstallCustomOperator(t *testing.T, args ...string) {
 	t.Helper()
 	w.EnsureNamespace(t, OperatorNamespace, "restricted")
-	w.Helm(t, append([]string{"install", OperatorRelease, "charts/cell-operator", "--namespace=" + OperatorNamespace}, args...)...)
+	w.Helm(t, append([]string{"install", OperatorRelease, "charts/cell-operator", "--namespace=" + OperatorNamespace},
+		args...)...)
 	t.Cleanup(func() { w.UninstallOperator(t) })
 	w.AwaitOperatorRollout(t)
 }
@@ -103,7 +105,9 @@ func (w *Environment) awaitOperatorPodsGone(t *testing.T) {
 func (w *Environment) OperatorPods(t *testing.T) []corev1.Pod {
 	t.Helper()
 	ctx := context.WithoutCancel(t.Context()) // cleanups call this, too
-	pods, err := w.Kube.CoreV1().Pods(OperatorNamespace).List(ctx, metav1.ListOptions{LabelSelector: operatorPodSelector})
+	pods, err := w.Kube.CoreV1().Pods(OperatorNamespace).List(ctx, metav1.ListOptions{
+		LabelSelector: operatorPodSelector,
+	})
 	require.NoError(t, err)
 	return pods.Items
 }
@@ -125,7 +129,9 @@ func (w *Environment) OperatorLeader(t *testing.T) (identity, pod string, err er
 
 // AwaitOperatorLeader waits until the holder of the lease satisfies a condition, and returns its identity and
 // pod.
-func (w *Environment) AwaitOperatorLeader(t *testing.T, what string, wanted func(identity, pod string) bool) (identity, pod string) {
+func (w *Environment) AwaitOperatorLeader(
+	t *testing.T, what string, wanted func(identity, pod string) bool,
+) (identity, pod string) {
 	t.Helper()
 	Eventually(t, what, func() error {
 		var err error

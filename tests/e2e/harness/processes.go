@@ -48,7 +48,8 @@ func OpenPorts(t *testing.T, p *corev1.Pod) []int {
 				continue
 			}
 			host, port, _ := strings.Cut(fields[1], ":")
-			if strings.HasSuffix(host, "7F") || strings.HasSuffix(host, "01000000") && len(host) == 32 { // 127.0.0.0/8 and ::1
+			// 127.0.0.0/8 and ::1.
+			if strings.HasSuffix(host, "7F") || strings.HasSuffix(host, "01000000") && len(host) == 32 {
 				continue
 			}
 			number, err := strconv.ParseUint(port, 16, 16)

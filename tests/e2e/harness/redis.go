@@ -61,7 +61,8 @@ func (c *Cluster) RequireKeys(t *testing.T, prefix string) {
 			}
 			return err
 		})
-		require.Equal(t, c.valueOfKey(prefix, i), got, "key %s of cluster %s/%s", testKey(prefix, i), c.Namespace, c.Name)
+		require.Equal(t, c.valueOfKey(prefix, i), got, "key %s of cluster %s/%s", testKey(prefix, i),
+			c.Namespace, c.Name)
 	}
 }
 
@@ -74,7 +75,8 @@ func (c *Cluster) RequireNoKeys(t *testing.T, prefix string) {
 		retryCommand(t, "GET "+testKey(prefix, i), func(ctx context.Context) error {
 			got, err := client.Get(ctx, testKey(prefix, i)).Result()
 			if err == nil {
-				require.Fail(t, "a key of another cluster", "%s is %q in cluster %s/%s", testKey(prefix, i), got, c.Namespace, c.Name)
+				require.Fail(t, "a key of another cluster", "%s is %q in cluster %s/%s", testKey(prefix, i),
+					got, c.Namespace, c.Name)
 			}
 			if errors.Is(err, redis.Nil) {
 				return nil

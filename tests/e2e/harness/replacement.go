@@ -43,7 +43,8 @@ func (c *Cluster) AwaitNotReady(t *testing.T) {
 // RequestReplacement requests the replacement of a member, as a user does before changing its disk.
 func (c *Cluster) RequestReplacement(t *testing.T, pod string) {
 	t.Helper()
-	c.w.Kubectl(t, "annotate", "--namespace="+c.Namespace, "persistentvolumeclaim", naming.DataVolume+"-"+pod, naming.AnnotationReplace+"=true")
+	c.w.Kubectl(t, "annotate", "--namespace="+c.Namespace, "persistentvolumeclaim", naming.DataVolume+"-"+pod,
+		naming.AnnotationReplace+"=true")
 }
 
 // PDMemberID returns the hexadecimal ID of the PD in a pod, or an empty string if it is not known.

@@ -15,7 +15,8 @@ import (
 )
 
 func TestRetagArchive(t *testing.T) {
-	in := makeTar(t, "layer.tar", "content", "manifest.json", `[{"Config":"c.json","RepoTags":["old:1"],"Layers":["layer.tar"]}]`, "repositories", `{"old":{}}`)
+	in := makeTar(t, "layer.tar", "content", "manifest.json",
+		`[{"Config":"c.json","RepoTags":["old:1"],"Layers":["layer.tar"]}]`, "repositories", `{"old":{}}`)
 	var out bytes.Buffer
 	require.NoError(t, retagArchive(in, &out, "new:2"))
 	files := readTar(t, &out)

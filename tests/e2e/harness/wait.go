@@ -56,7 +56,8 @@ func (w *Environment) DescribeOnFailure(t *testing.T, namespace string) {
 }
 
 // lastTerminations shows how restarted containers ended, with the end of their logs.
-const lastTerminations = `{range .items[*]}{.metadata.name} {.status.containerStatuses[*].lastState.terminated}{"\n"}{end}`
+const lastTerminations = `{range .items[*]}{.metadata.name} ` +
+	`{.status.containerStatuses[*].lastState.terminated}{"\n"}{end}`
 
 func (w *Environment) describeNamespace(namespace string) string {
 	var b strings.Builder
@@ -99,7 +100,8 @@ func (w *Environment) unreadyPods(namespace string) []string {
 	}
 	var names []string
 	for line := range strings.Lines(pods) {
-		if name, ready, _ := strings.Cut(strings.TrimSpace(line), " "); name != "" && ready != string(metav1.ConditionTrue) {
+		name, ready, _ := strings.Cut(strings.TrimSpace(line), " ")
+		if name != "" && ready != string(metav1.ConditionTrue) {
 			names = append(names, name)
 		}
 	}

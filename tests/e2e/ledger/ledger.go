@@ -134,7 +134,8 @@ func (l *Ledger) runClient(ctx context.Context, id int) {
 func (l *Ledger) nextPipeline() []Operation {
 	pipeline := make([]Operation, 1+rand.IntN(1+rand.IntN(l.options.Pipeline)))
 	for i := range pipeline {
-		pipeline[i].Key = fmt.Sprintf("%s-%d-%d", l.options.Prefix, time.Since(l.begin)/l.options.Span, rand.IntN(l.options.Keys))
+		pipeline[i].Key = fmt.Sprintf("%s-%d-%d", l.options.Prefix, time.Since(l.begin)/l.options.Span,
+			rand.IntN(l.options.Keys))
 		if rand.IntN(4) > 0 {
 			pipeline[i].Value = l.values.Add(1)
 		}

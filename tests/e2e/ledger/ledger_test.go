@@ -92,7 +92,8 @@ func (m *fakeStore) commands() int {
 func runLoad(t *testing.T, m *fakeStore, n int) (*Ledger, Report) {
 	t.Helper()
 	l := Start(t.Context(), Options{
-		Connect: m.newClient, Clients: 3, Pipeline: 4, Pause: 100 * time.Microsecond, Prefix: "k", Keys: 2, Span: 20 * time.Millisecond,
+		Connect: m.newClient, Clients: 3, Pipeline: 4, Pause: 100 * time.Microsecond, Prefix: "k", Keys: 2,
+		Span: 20 * time.Millisecond,
 	})
 	require.Eventually(t, func() bool { return m.commands() >= n }, 20*time.Second, time.Millisecond)
 	return l, l.Stop()
@@ -228,19 +229,97 @@ func TestCheckHistories(t *testing.T) {
 		history []attempt
 		want    string
 	}{
-		{"read of the last value", []attempt{acknowledgedWrite(1, "k", 1, 0, 10), answeredRead(2, "k", 1, 20, 30, false), answeredRead(2, "k", 1, 40, 50, true)}, good},
-		{"never written", []attempt{answeredRead(1, "k", 0, 0, 10, true)}, good},
-		{"rivals, either may be the last", []attempt{acknowledgedWrite(1, "k", 1, 0, 20), acknowledgedWrite(2, "k", 2, 10, 30), answeredRead(3, "k", 1, 40, 50, true)}, good},
-		{"a value that nobody wrote", []attempt{acknowledgedWrite(1, "k", 1, 0, 10), answeredRead(2, "k", 9, 20, 30, true)}, lost},
-		{"a value whose write found no connection", []attempt{acknowledgedWrite(1, "k", 1, 0, 10), {Operation: Operation{"k", 9}, began: 12, ended: 14, err: &net.OpError{Op: "dial"}}, answeredRead(2, "k", 9, 20, 30, true)}, lost},
-		{"the value of another key", []attempt{acknowledgedWrite(1, "k", 1, 0, 10), acknowledgedWrite(1, "l", 2, 0, 10), answeredRead(2, "k", 2, 20, 30, false)}, swapped},
-		{"all gone", []attempt{acknowledgedWrite(1, "k", 1, 0, 10), answeredRead(2, "k", 0, 20, 30, true)}, lost},
-		{"stale, and right in the end", []attempt{acknowledgedWrite(1, "k", 1, 0, 10), acknowledgedWrite(1, "k", 2, 20, 30), answeredRead(2, "k", 1, 40, 50, false), answeredRead(2, "k", 2, 60, 70, true)}, inconsistent},
-		{"an attempt without an answer happens much later", []attempt{unansweredWrite(1, "k", 1, 0, 10), acknowledgedWrite(2, "k", 2, 20, 30), answeredRead(3, "k", 2, 35, 38, false), answeredRead(3, "k", 1, 40, 50, true)}, good},
-		{"but not before its begin", []attempt{answeredRead(3, "k", 1, 0, 5, false), unansweredWrite(1, "k", 1, 10, 20), answeredRead(3, "k", 0, 30, 40, true)}, inconsistent},
-		{"tried again: the first attempt comes after a newer value", []attempt{unansweredWrite(1, "k", 1, 0, 10), acknowledgedWrite(1, "k", 1, 20, 30), acknowledgedWrite(2, "k", 2, 40, 50), answeredRead(3, "k", 1, 60, 70, true)}, good},
-		{"a read without an answer says nothing", []attempt{acknowledgedWrite(1, "k", 1, 0, 10), {Operation: Operation{Key: "k"}, began: 20, ended: 30, err: context.DeadlineExceeded}, answeredRead(2, "k", 1, 40, 50, true)}, good},
-		{"keys do not mix", []attempt{acknowledgedWrite(1, "k", 1, 0, 10), acknowledgedWrite(1, "l", 2, 20, 30), answeredRead(2, "k", 1, 40, 50, true), answeredRead(2, "l", 2, 60, 70, true)}, good},
+		{
+			name: "read of the last value",
+			history: []attempt{
+				acknowledgedWrite(1, "k", 1, 0, 10), answeredRead(2, "k", 1, 20, 30, false),
+				answeredRead(2, "k", 1, 40, 50, true),
+			},
+			want: good,
+		},
+		{name: "never written", history: []attempt{answeredRead(1, "k", 0, 0, 10, true)}, want: good},
+		{
+			name: "rivals, either may be the last",
+			history: []attempt{
+				acknowledgedWrite(1, "k", 1, 0, 20), acknowledgedWrite(2, "k", 2, 10, 30),
+				answeredRead(3, "k", 1, 40, 50, true),
+			},
+			want: good,
+		},
+		{
+			name:    "a value that nobody wrote",
+			history: []attempt{acknowledgedWrite(1, "k", 1, 0, 10), answeredRead(2, "k", 9, 20, 30, true)}, want: lost,
+		},
+		{
+			name: "a value whose write found no connection",
+			history: []attempt{
+				acknowledgedWrite(1, "k", 1, 0, 10),
+				{Operation: Operation{"k", 9}, began: 12, ended: 14, err: &net.OpError{Op: "dial"}},
+				answeredRead(2, "k", 9, 20, 30, true),
+			},
+			want: lost,
+		},
+		{
+			name: "the value of another key",
+			history: []attempt{
+				acknowledgedWrite(1, "k", 1, 0, 10), acknowledgedWrite(1, "l", 2, 0, 10),
+				answeredRead(2, "k", 2, 20, 30, false),
+			},
+			want: swapped,
+		},
+		{
+			name:    "all gone",
+			history: []attempt{acknowledgedWrite(1, "k", 1, 0, 10), answeredRead(2, "k", 0, 20, 30, true)}, want: lost,
+		},
+		{
+			name: "stale, and right in the end",
+			history: []attempt{
+				acknowledgedWrite(1, "k", 1, 0, 10), acknowledgedWrite(1, "k", 2, 20, 30),
+				answeredRead(2, "k", 1, 40, 50, false), answeredRead(2, "k", 2, 60, 70, true),
+			},
+			want: inconsistent,
+		},
+		{
+			name: "an attempt without an answer happens much later",
+			history: []attempt{
+				unansweredWrite(1, "k", 1, 0, 10), acknowledgedWrite(2, "k", 2, 20, 30),
+				answeredRead(3, "k", 2, 35, 38, false), answeredRead(3, "k", 1, 40, 50, true),
+			},
+			want: good,
+		},
+		{
+			name: "but not before its begin",
+			history: []attempt{
+				answeredRead(3, "k", 1, 0, 5, false), unansweredWrite(1, "k", 1, 10, 20),
+				answeredRead(3, "k", 0, 30, 40, true),
+			},
+			want: inconsistent,
+		},
+		{
+			name: "tried again: the first attempt comes after a newer value",
+			history: []attempt{
+				unansweredWrite(1, "k", 1, 0, 10), acknowledgedWrite(1, "k", 1, 20, 30),
+				acknowledgedWrite(2, "k", 2, 40, 50), answeredRead(3, "k", 1, 60, 70, true),
+			},
+			want: good,
+		},
+		{
+			name: "a read without an answer says nothing",
+			history: []attempt{
+				acknowledgedWrite(1, "k", 1, 0, 10),
+				{Operation: Operation{Key: "k"}, began: 20, ended: 30, err: context.DeadlineExceeded},
+				answeredRead(2, "k", 1, 40, 50, true),
+			},
+			want: good,
+		},
+		{
+			name: "keys do not mix",
+			history: []attempt{
+				acknowledgedWrite(1, "k", 1, 0, 10), acknowledgedWrite(1, "l", 2, 20, 30),
+				answeredRead(2, "k", 1, 40, 50, true), answeredRead(2, "l", 2, 60, 70, true),
+			},
+			want: good,
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			v, err := checkHistories(t.Context(), test.history)
@@ -266,7 +345,8 @@ func TestCheckHistoriesAfterOutage(t *testing.T) {
 		at := time.Duration(i)
 		history = append(history, unansweredWrite(i%8, "k", int64(i%8+1), 10*at, 10*at+5))
 	}
-	history = append(history, acknowledgedWrite(1, "k", 2, 5000, 5010), answeredRead(2, "k", 2, 5020, 5030, false), answeredRead(3, "k", 2, 6000, 6010, true))
+	history = append(history, acknowledgedWrite(1, "k", 2, 5000, 5010), answeredRead(2, "k", 2, 5020, 5030, false),
+		answeredRead(3, "k", 2, 6000, 6010, true))
 	began := time.Now()
 	v, err := checkHistories(t.Context(), history)
 	require.NoError(t, err)

@@ -107,7 +107,8 @@ func (r *record) report(took time.Duration) Report {
 	longest := waits[len(waits)-1]
 	out.Longest, out.LongestAt, out.Typical = longest.took, longest.began, waits[len(waits)/2].took
 	for _, w := range slices.Backward(waits[max(0, len(waits)-reportedWaits):]) {
-		out.Slowest = append(out.Slowest, fmt.Sprintf("%.2f s at %.1f s, %s", w.took.Seconds(), w.began.Seconds(), w.Operation))
+		out.Slowest = append(out.Slowest,
+			fmt.Sprintf("%.2f s at %.1f s, %s", w.took.Seconds(), w.began.Seconds(), w.Operation))
 	}
 	return out
 }
@@ -122,6 +123,8 @@ func (o Operation) String() string {
 
 // String summarizes the report in one line.
 func (r Report) String() string {
-	return fmt.Sprintf("%d writes and %d reads answered in %.0f s, longest wait %.2f s (at %.1f s), median %.1f ms; %d attempts failed, %d operations given up",
-		r.Writes, r.Reads, r.Took.Seconds(), r.Longest.Seconds(), r.LongestAt.Seconds(), float64(r.Typical)/1e6, len(r.Failed), r.GaveUp)
+	return fmt.Sprintf("%d writes and %d reads answered in %.0f s, longest wait %.2f s (at %.1f s), median %.1f ms; "+
+		"%d attempts failed, %d operations given up",
+		r.Writes, r.Reads, r.Took.Seconds(), r.Longest.Seconds(), r.LongestAt.Seconds(),
+		float64(r.Typical)/1e6, len(r.Failed), r.GaveUp)
 }

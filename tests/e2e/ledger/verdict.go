@@ -86,7 +86,8 @@ func checkHistories(ctx context.Context, attempts []attempt) (Verdict, error) {
 			continue
 		}
 		// Only the reads after the load show which writes survived, so ignore the other reads.
-		kept, err := isLinearizable(ctx, key, slices.DeleteFunc(slices.Clone(history), func(a attempt) bool { return a.Value == 0 && !a.final }))
+		kept, err := isLinearizable(ctx, key,
+			slices.DeleteFunc(slices.Clone(history), func(a attempt) bool { return a.Value == 0 && !a.final }))
 		if err != nil {
 			return v, err
 		}
@@ -130,7 +131,9 @@ func toPorcupine(history []attempt) []porcupine.Operation {
 	}
 	var out []porcupine.Operation
 	for _, a := range history {
-		op := porcupine.Operation{ClientId: a.client, Input: a.Operation, Output: a.got, Call: int64(a.began), Return: int64(a.ended)}
+		op := porcupine.Operation{
+			ClientId: a.client, Input: a.Operation, Output: a.got, Call: int64(a.began), Return: int64(a.ended),
+		}
 		if a.err != nil {
 			if a.Value == 0 || !read[a.Value] {
 				continue

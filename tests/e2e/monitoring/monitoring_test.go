@@ -40,7 +40,8 @@ func TestAlertsFire(t *testing.T) {
 	const storeMetrics = "--set=store.config.metrics=true"
 	healthy.Install(t, harness.SingleMembers, storeMetrics)
 	// The syncs fail, since the operator may not create the NetworkPolicy.
-	w.Kubectl(t, "--namespace=sick", "create", "quota", "no-policies", "--hard=count/networkpolicies.networking.k8s.io=0")
+	w.Kubectl(t, "--namespace=sick", "create", "quota", "no-policies",
+		"--hard=count/networkpolicies.networking.k8s.io=0")
 	troubles := []string{
 		storeMetrics, "--set=pd.replicas=1,proxy.replicas=1,proxy.image=localhost:1/proxy:none",
 		// PD puts no more replicas on disks that are so full.
@@ -48,7 +49,8 @@ func TestAlertsFire(t *testing.T) {
 	}
 	sick.Install(t, troubles...)
 	healthy.AwaitReady(t)
-	awaitTargets(t, w, "cell-controller-manager", "healthy/demo gateway", "healthy/demo store", "sick/demo gateway", "sick/demo store")
+	awaitTargets(t, w, "cell-controller-manager", "healthy/demo gateway", "healthy/demo store",
+		"sick/demo gateway", "sick/demo store")
 	fired := map[string]bool{}
 	awaitAlerts(t, w, fired, "CellClusterUnavailable sick/demo", "CellClusterDegraded sick/demo",
 		"CellClusterMissingReplicas sick/demo", "CellStoreFillsUp sick/demo", "CellOperatorFails")
@@ -64,7 +66,8 @@ func TestAlertsFire(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(chart, "monitoring", "alerts.yaml"))
 	require.NoError(t, err)
 	for _, name := range regexp.MustCompile(`- alert: (\w+)`).FindAllStringSubmatch(string(text), -1) {
-		assert.True(t, fired[name[1]] || fired[name[1]+" sick/demo"], "%s has not fired: add its trouble to this test", name[1])
+		assert.True(t, fired[name[1]] || fired[name[1]+" sick/demo"], "%s has not fired: add its trouble to this test",
+			name[1])
 	}
 }
 
@@ -72,7 +75,8 @@ func TestAlertsFire(t *testing.T) {
 func checkDashboards(t *testing.T, w *harness.Environment) {
 	t.Helper()
 	address := w.ForwardPort(t, harness.OperatorNamespace, "deployment/cell-prometheus", 9090)
-	out, err := exec.CommandContext(t.Context(), "go", "test", "-C", filepath.Join(w.Root, "tests", "charts"), "-vet=off",
+	out, err := exec.CommandContext(t.Context(), "go", "test", "-C",
+		filepath.Join(w.Root, "tests", "charts"), "-vet=off",
 		"-run=TestDashboardsOfRealPrometheus", "-prometheus=http://"+address).CombinedOutput()
 	assert.NoError(t, err, string(out))
 }
@@ -103,15 +107,18 @@ func impatientChart(t *testing.T, w *harness.Environment) string {
 func installPrometheus(t *testing.T, w *harness.Environment, chart string) {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "prometheus")
-	build := exec.CommandContext(t.Context(), "go", "build", "-C", "prometheus", "-tags=remove_all_sd,enable_kubernetes_sd", "-o", program,
+	build := exec.CommandContext(t.Context(), "go", "build", "-C", "prometheus",
+		"-tags=remove_all_sd,enable_kubernetes_sd", "-o", program,
 		"github.com/prometheus/prometheus/cmd/prometheus")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	out, err := build.CombinedOutput()
 	require.NoError(t, err, string(out))
 	const image = "deepfabric/prometheus:test"
 	w.LoadProgram(t, program, image)
-	w.Helm(t, "upgrade", harness.OperatorRelease, chart, "--namespace="+harness.OperatorNamespace, "--set=monitoring.stack=true,monitoring.prometheus.image="+image)
-	w.Kubectl(t, "--namespace="+harness.OperatorNamespace, "rollout", "status", "deployment/cell-prometheus", "--timeout=90s")
+	w.Helm(t, "upgrade", harness.OperatorRelease, chart, "--namespace="+harness.OperatorNamespace,
+		"--set=monitoring.stack=true,monitoring.prometheus.image="+image)
+	w.Kubectl(t, "--namespace="+harness.OperatorNamespace, "rollout", "status",
+		"deployment/cell-prometheus", "--timeout=90s")
 }
 
 // report is what Prometheus tells about its targets and alerts.
@@ -130,7 +137,8 @@ type report struct {
 func askPrometheus(t *testing.T, w *harness.Environment, about string) (report, error) {
 	t.Helper()
 	var answer struct{ Data report }
-	text, err := w.Kube.CoreV1().Services(harness.OperatorNamespace).ProxyGet("http", "cell-prometheus", "http", "api/v1/"+about, nil).DoRaw(t.Context())
+	text, err := w.Kube.CoreV1().Services(harness.OperatorNamespace).ProxyGet("http", "cell-prometheus",
+		"http", "api/v1/"+about, nil).DoRaw(t.Context())
 	if err == nil {
 		err = json.Unmarshal(text, &answer)
 	}

@@ -38,7 +38,8 @@ func Tables(rows []Row) string {
 	var b strings.Builder
 	table := func(title string, planned bool) {
 		fmt.Fprintf(&b, "%s\n\n", title)
-		b.WriteString("| | took | writes, reads | acknowledged writes lost | histories not linearizable | answers swapped | longest wait | failed attempts | load | |\n|---|---|---|---|---|---|---|---|---|---|\n")
+		b.WriteString("| | took | writes, reads | acknowledged writes lost | histories not linearizable | answers " +
+			"swapped | longest wait | failed attempts | load | |\n|---|---|---|---|---|---|---|---|---|---|\n")
 		for _, r := range rows {
 			if r.Planned == planned {
 				b.WriteString(r.tableLine())
@@ -47,13 +48,15 @@ func Tables(rows []Row) string {
 		b.WriteString("\n")
 	}
 	table("Planned work. The limits are 0 lost or swapped, no wait above 1 s, and 0 failed attempts.", true)
-	table("Failures. The limit is 0 lost or swapped. Clients of a surviving proxy may wait 5 s, or 15 s if two nodes are down.", false)
+	table("Failures. The limit is 0 lost or swapped. Clients of a surviving proxy may wait 5 s, "+
+		"or 15 s if two nodes are down.", false)
 	return b.String()
 }
 
 func (r Row) tableLine() string {
 	return fmt.Sprintf("| %s | %.0f s | %d, %d | %d | %d | %d | %.2f s | %d | %.1f | %s |\n",
-		r.Name, r.Seconds, r.Writes, r.Reads, r.Lost, r.Inconsistent, r.Swapped, r.LongestWait, r.Failed, r.Load, r.verdict())
+		r.Name, r.Seconds, r.Writes, r.Reads, r.Lost, r.Inconsistent, r.Swapped, r.LongestWait, r.Failed,
+		r.Load, r.verdict())
 }
 
 func (r Row) verdict() string {
@@ -74,7 +77,10 @@ func ReplaceMarkedText(document []byte, text string) ([]byte, error) {
 	before, rest, ok := bytes.Cut(document, []byte(BeginMarker))
 	_, after, ok2 := bytes.Cut(rest, []byte(EndMarker))
 	if !ok || !ok2 {
-		return nil, fmt.Errorf("the lines %q and %q are not there, in this order", strings.TrimSpace(BeginMarker), strings.TrimSpace(EndMarker))
+		return nil, fmt.Errorf("the lines %q and %q are not there, in this order", strings.TrimSpace(BeginMarker),
+			strings.TrimSpace(EndMarker))
 	}
-	return bytes.Join([][]byte{before, []byte(BeginMarker + "\n" + strings.TrimSpace(text) + "\n\n" + EndMarker), after}, nil), nil
+	return bytes.Join([][]byte{
+		before, []byte(BeginMarker + "\n" + strings.TrimSpace(text) + "\n\n" + EndMarker), after,
+	}, nil), nil
 }

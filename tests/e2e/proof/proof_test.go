@@ -17,9 +17,13 @@ import (
 func TestAppendRow(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "rows")
 	t.Setenv(FileVariable, file)
-	planned := NewRow("upgrade", 62*time.Second, ledger.Report{Writes: 100, Reads: 30, Longest: 480 * time.Millisecond}, ledger.Verdict{Keys: 7})
+	planned := NewRow("upgrade", 62*time.Second,
+		ledger.Report{Writes: 100, Reads: 30, Longest: 480 * time.Millisecond}, ledger.Verdict{Keys: 7})
 	planned.Planned, planned.Within, planned.Load = true, true, 1.5
-	killed := NewRow("node killed", 90*time.Second, ledger.Report{Writes: 50, Failed: make([]ledger.Failure, 3), Longest: 4 * time.Second}, ledger.Verdict{Lost: []string{"k"}})
+	killed := NewRow("node killed", 90*time.Second,
+		ledger.Report{Writes: 50, Failed: make([]ledger.Failure, 3), Longest: 4 * time.Second}, ledger.Verdict{
+			Lost: []string{"k"},
+		})
 	killed.Load = 2
 	require.NoError(t, AppendRow(planned))
 	require.NoError(t, AppendRow(killed))

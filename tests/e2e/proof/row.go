@@ -47,8 +47,10 @@ type Row struct {
 // NewRow returns the row for the results of a ledger. took is the duration of the scenario.
 func NewRow(name string, took time.Duration, r ledger.Report, v ledger.Verdict) Row {
 	return Row{
-		Name: name, Within: true, Load: loadAverage(), Seconds: took.Seconds(), Writes: r.Writes, Reads: r.Reads, Keys: v.Keys, LongestWait: r.Longest.Seconds(),
-		Failed: len(r.Failed), GaveUp: r.GaveUp, Lost: len(v.Lost), Inconsistent: len(v.Inconsistent), Swapped: len(v.Swapped),
+		Name: name, Within: true, Load: loadAverage(), Seconds: took.Seconds(), Writes: r.Writes, Reads: r.Reads,
+		Keys: v.Keys, LongestWait: r.Longest.Seconds(),
+		Failed: len(r.Failed), GaveUp: r.GaveUp, Lost: len(v.Lost), Inconsistent: len(v.Inconsistent),
+		Swapped: len(v.Swapped),
 	}
 }
 

@@ -123,11 +123,12 @@ func TestNodePowerLoss(t *testing.T) {
 	}
 	for i, node := range nodes {
 		awaitPDIdle(t, c)
-		c.RunNodeLoss(t, fmt.Sprintf("node %d of 3 loses its power", i+1), fmt.Sprintf("power-%d", i), []string{node}, func() {
-			lose(node)
-			w.ChangeNode(t, "start", node)
-			c.AwaitReadyWithin(t, recoveryTimeout)
-		})
+		c.RunNodeLoss(t, fmt.Sprintf("node %d of 3 loses its power", i+1), fmt.Sprintf("power-%d", i),
+			[]string{node}, func() {
+				lose(node)
+				w.ChangeNode(t, "start", node)
+				c.AwaitReadyWithin(t, recoveryTimeout)
+			})
 	}
 	awaitPDIdle(t, c)
 	// In the worst case, the second node also holds PD's leader.
@@ -155,7 +156,8 @@ func awaitStoreDrained(t *testing.T, c *harness.Cluster, store uint64) {
 		}
 		for _, cell := range cells {
 			if len(cell.Peers) != 3 || len(cell.PendingPeers)+len(cell.DownPeers) > 0 {
-				return fmt.Errorf("cell %d has %d replicas, %d pending, %d down", cell.ID, len(cell.Peers), len(cell.PendingPeers), len(cell.DownPeers))
+				return fmt.Errorf("cell %d has %d replicas, %d pending, %d down", cell.ID, len(cell.Peers),
+					len(cell.PendingPeers), len(cell.DownPeers))
 			}
 			for _, p := range cell.Peers {
 				if p.StoreID == store {

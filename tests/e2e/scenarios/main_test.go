@@ -30,7 +30,8 @@ func TestMain(m *testing.M) {
 func generationArgs(value string, components ...naming.Component) []string {
 	var out []string
 	for _, component := range components {
-		out = append(out, "--set-string="+fmt.Sprintf("%[1]s.env[0].name=GENERATION,%[1]s.env[0].value=%[2]s", component, value))
+		out = append(out,
+			"--set-string="+fmt.Sprintf("%[1]s.env[0].name=GENERATION,%[1]s.env[0].value=%[2]s", component, value))
 	}
 	return out
 }

@@ -137,7 +137,8 @@ func drainNode(t *testing.T, w *harness.Environment, c *harness.Cluster) {
 		w.Kubectl(t, "cordon", node)
 		awaitReturnedLeader(t, c, pod)
 		began := time.Now()
-		_, err := w.TryRunWithin(changeTimeout, "kubectl", "drain", node, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=5m")
+		_, err := w.TryRunWithin(changeTimeout, "kubectl", "drain", node, "--ignore-daemonsets",
+			"--delete-emptydir-data", "--timeout=5m")
 		require.NoError(t, err)
 		t.Logf("drained after %.1f s", time.Since(began).Seconds())
 		assert.Empty(t, on())

@@ -18,8 +18,10 @@ import (
 func TestInitAndBootstrap(t *testing.T) {
 	c := testcluster.New(t, testcluster.Options{})
 	c.StartPDs()
-	const empty = `{"code":0,"error":"","value":{"alreadyBootstrapped":false,"initParams":null,"maxReplicas":0,"storeCount":0,` +
-		`"offlineStoreCount":0,"tombStoneStoreCount":0,"cellCount":0,"replicasNotFullCellCount":0,"storageCapacity":0,"storageAvailable":0,"operatorCount":0}}`
+	const empty = `{"code":0,"error":"","value":{"alreadyBootstrapped":false,"initParams":null,"maxReplicas":0,` +
+		`"storeCount":0,` +
+		`"offlineStoreCount":0,"tombStoneStoreCount":0,"cellCount":0,"replicasNotFullCellCount":0,` +
+		`"storageCapacity":0,"storageAvailable":0,"operatorCount":0}}`
 	for _, pd := range c.PDs {
 		a, err := pd.CallAPI("GET", "/pd/api/v1/system", "")
 		require.NoError(t, err)
@@ -27,7 +29,9 @@ func TestInitAndBootstrap(t *testing.T) {
 	}
 	for _, path := range []string{"/stores", "/cells", "/stores/1", "/operators"} {
 		a := c.CallLeader("GET", "/pd/api/v1"+path, "")
-		assert.Equal(t, testcluster.Answer{Status: http.StatusOK, Body: a.Body, Code: 1, Error: "cluster not bootstrapped", Value: a.Value}, a, path)
+		assert.Equal(t, testcluster.Answer{
+			Status: http.StatusOK, Body: a.Body, Code: 1, Error: "cluster not bootstrapped", Value: a.Value,
+		}, a, path)
 	}
 	for _, pd := range c.PDs { // can be repeated, and on any member
 		a, err := pd.CallAPI("POST", "/pd/api/v1/system", `{"initCellCount":8,"cellCapacity":67108864}`)
@@ -37,7 +41,9 @@ func TestInitAndBootstrap(t *testing.T) {
 	require.Equal(t, uint64(8), c.System().InitParams.InitCellCount)
 
 	c.StartStore(c.Stores[0])
-	testcluster.Await(t, 5*time.Second, "one store alone bootstraps", func() bool { return c.System().AlreadyBootstrapped })
+	testcluster.Await(t, 5*time.Second, "one store alone bootstraps", func() bool {
+		return c.System().AlreadyBootstrapped
+	})
 	sys := c.System()
 	assert.Equal(t, 8, sys.CellCount)
 	assert.Equal(t, 3, sys.MaxReplicas)

@@ -22,7 +22,8 @@ import (
 func TestCopiedReplicasCannotElect(t *testing.T) {
 	t.Parallel()
 	c, toCome := startPartially(t, testcluster.Options{
-		PDs: 1, Stores: 4, Proxies: 1, StoreFlags: []string{"-interval-raft-tick=200"}, Env: []string{"CELL_SNAPSHOT_DELAY_MS=100"},
+		PDs: 1, Stores: 4, Proxies: 1, StoreFlags: []string{"-interval-raft-tick=200"},
+		Env: []string{"CELL_SNAPSHOT_DELAY_MS=100"},
 	}, 1)
 	newcomer := toCome[0]
 	c.StartStore(newcomer)
@@ -42,7 +43,8 @@ func TestCopiedReplicasCannotElect(t *testing.T) {
 	away.Kill()
 	require.Zero(t, deleteStore(c, c.StoreByAddr(leaving).Meta.ID, "").Code)
 	testcluster.Await(t, 60*time.Second, "replaced", func() bool {
-		return hasCells(c, []*testcluster.Store{newcomer}, 1) && len(cellsOnStore(c, c.StoreByAddr(leaving).Meta.ID)) == 0
+		return hasCells(c, []*testcluster.Store{newcomer}, 1) &&
+			len(cellsOnStore(c, c.StoreByAddr(leaving).Meta.ID)) == 0
 	})
 	client := c.Redis(c.Proxies[0])
 	for range 200 {
@@ -50,7 +52,9 @@ func TestCopiedReplicasCannotElect(t *testing.T) {
 	}
 	copies := strings.Count(away.Log(), "snapshot applied")
 	c.StartStore(away)
-	testcluster.Await(t, 60*time.Second, "copied", func() bool { return strings.Count(away.Log(), "snapshot applied") > copies })
+	testcluster.Await(t, 60*time.Second, "copied", func() bool {
+		return strings.Count(away.Log(), "snapshot applied") > copies
+	})
 	c.AwaitFull(60 * time.Second)
 
 	rest := []*testcluster.Store{away, newcomer}
@@ -98,11 +102,15 @@ func introduceReplica(t *testing.T, c *testcluster.Cluster, cell testcluster.Cel
 		return found
 	}
 	from, dest := replica(who), replica(to)
-	m, err := proto.Marshal(&raftpb.Message{Type: raftpb.MsgApp.Enum(), From: &from.ID, To: &dest.ID, Term: proto.Uint64(1)})
+	m, err := proto.Marshal(&raftpb.Message{
+		Type: raftpb.MsgApp.Enum(), From: &from.ID, To: &dest.ID, Term: proto.Uint64(1),
+	})
 	require.NoError(t, err)
 	conn, err := dial(to.Addr)
 	require.NoError(t, err)
 	defer conn.Close()
-	_, err = conn.Write(wire.Envelope{Cell: cell.Meta.ID, From: from, To: dest, Epoch: meta.Epoch(cell.Meta.Epoch), Message: m}.Frame())
+	_, err = conn.Write(wire.Envelope{
+		Cell: cell.Meta.ID, From: from, To: dest, Epoch: meta.Epoch(cell.Meta.Epoch), Message: m,
+	}.Frame())
 	require.NoError(t, err)
 }

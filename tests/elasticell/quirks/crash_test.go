@@ -45,7 +45,9 @@ func TestCrashInPeerChange(t *testing.T) {
 // With CELL_BREAK_AFTER_SNAPSHOT, a store that was filled by a snapshot can never start again with that data.
 func TestBrokenAfterSnapshot(t *testing.T) {
 	t.Parallel()
-	c := testcluster.New(t, testcluster.Options{PDs: 1, InitCells: 1, PDFlags: []string{"-interval-store-down=3"}, StoreFlags: []string{"-limit-peer-down=2"}})
+	c := testcluster.New(t, testcluster.Options{
+		PDs: 1, InitCells: 1, PDFlags: []string{"-interval-store-down=3"}, StoreFlags: []string{"-limit-peer-down=2"},
+	})
 	c.Proxies = nil
 	s := c.Stores[2]
 	s.Env = []string{"CELL_BREAK_AFTER_SNAPSHOT=1"}
@@ -78,7 +80,9 @@ func TestRestartWhileCellsSplit(t *testing.T) {
 		requireExit(t, s.Process, 1, "duplicated cell for split")
 		before := c.StoreByAddr(s).Status.LastHeartbeatTS
 		c.StartStore(s)
-		testcluster.Await(t, 20*time.Second, "the store reports", func() bool { return c.StoreByAddr(s).Status.LastHeartbeatTS > before })
+		testcluster.Await(t, 20*time.Second, "the store reports", func() bool {
+			return c.StoreByAddr(s).Status.LastHeartbeatTS > before
+		})
 	}
 }
 
@@ -88,14 +92,16 @@ func TestReturnAfterPeersWereRemoved(t *testing.T) {
 	t.Parallel()
 	c := startWithoutProxies(t, 3, testcluster.Options{
 		// PD must not move a leader to the dead store, since that would block the cell for five minutes.
-		PDFlags: []string{"-interval-store-down=3", "-limit-schedule-leader=0"}, StoreFlags: []string{"-limit-peer-down=2"},
+		PDFlags:    []string{"-interval-store-down=3", "-limit-schedule-leader=0"},
+		StoreFlags: []string{"-limit-peer-down=2"},
 	})
 	s := c.Stores[2]
 	info := c.StoreByAddr(s)
 	s.Kill()
-	testcluster.Await(t, 2*time.Minute, "PD has removed the peers of the dead store, though nothing replaces them", func() bool {
-		return len(cellsOnStore(c, info.Meta.ID)) == 0
-	})
+	testcluster.Await(t, 2*time.Minute, "PD has removed the peers of the dead store, though nothing replaces them",
+		func() bool {
+			return len(cellsOnStore(c, info.Meta.ID)) == 0
+		})
 	assert.Equal(t, 2, c.System().ReplicasNotFullCellCount)
 	assert.Equal(t, up, c.StoreByAddr(s).Meta.State, "a dead store stays up")
 

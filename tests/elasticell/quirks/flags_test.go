@@ -20,25 +20,47 @@ import (
 func TestFlagsThatStopAProgram(t *testing.T) {
 	dir := t.TempDir()
 	pd := func(args ...string) []string { return append([]string{"pd"}, args...) }
-	whole := []string{"-name=a", "-data=" + filepath.Join(dir, "data"), "-addr-rpc=127.0.0.1:0", "-initial-cluster=a=http://127.0.0.1:1", "-urls-advertise-peer=http://127.0.0.1:1"}
+	whole := []string{
+		"-name=a", "-data=" + filepath.Join(dir, "data"), "-addr-rpc=127.0.0.1:0",
+		"-initial-cluster=a=http://127.0.0.1:1", "-urls-advertise-peer=http://127.0.0.1:1",
+	}
 	for _, test := range []struct {
 		name string
 		args []string
 		code int
 		says string
 	}{
-		{"pd without -name", pd(), 255, "-name must be set"},
-		{"pd without -data", pd("-name=a"), 255, "-data must be set"},
-		{"pd without -addr-rpc", pd("-name=a", "-data=b"), 255, "-addr-rpc must be set"},
-		{"pd without -initial-cluster", pd("-name=a", "-data=b", "-addr-rpc=127.0.0.1:0"), 255, "-initial-cluster must be set"},
-		{"pd on a name", pd(append(whole, "-urls-client=http://pd-0.peers:1")...), 1, "expected IP in URL for binding"},
-		{"pd not in its own list", pd(append(whole, "-name=b", "-urls-client=http://127.0.0.1:0", "-urls-peer=http://127.0.0.1:0")...), 1, "couldn't find local name"},
-		{"cell without -pd", []string{"cell"}, 255, "PD must be set"},
-		{"cell without -data", []string{"cell", "-pd=a:1"}, 255, "Data dir must be set"},
-		{"cell without -rack", []string{"cell", "-pd=a:1", "-data=b", "-zone=z"}, 255, "rack must be set"},
-		{"cell without -zone", []string{"cell", "-pd=a:1", "-data=b", "-rack=r"}, 255, "zone must be set"},
-		{"proxy without -cfg", []string{"proxy"}, 255, "-cfg must be set"},
-		{"proxy with a wrong -cfg", []string{"proxy", "-cfg=" + filepath.Join(dir, "none")}, 1, "read -cfg"},
+		{name: "pd without -name", args: pd(), code: 255, says: "-name must be set"},
+		{name: "pd without -data", args: pd("-name=a"), code: 255, says: "-data must be set"},
+		{name: "pd without -addr-rpc", args: pd("-name=a", "-data=b"), code: 255, says: "-addr-rpc must be set"},
+		{
+			name: "pd without -initial-cluster", args: pd("-name=a", "-data=b", "-addr-rpc=127.0.0.1:0"), code: 255,
+			says: "-initial-cluster must be set",
+		},
+		{
+			name: "pd on a name", args: pd(append(whole, "-urls-client=http://pd-0.peers:1")...), code: 1,
+			says: "expected IP in URL for binding",
+		},
+		{
+			name: "pd not in its own list",
+			args: pd(append(whole, "-name=b", "-urls-client=http://127.0.0.1:0", "-urls-peer=http://127.0.0.1:0")...),
+			code: 1, says: "couldn't find local name",
+		},
+		{name: "cell without -pd", args: []string{"cell"}, code: 255, says: "PD must be set"},
+		{name: "cell without -data", args: []string{"cell", "-pd=a:1"}, code: 255, says: "Data dir must be set"},
+		{
+			name: "cell without -rack", args: []string{"cell", "-pd=a:1", "-data=b", "-zone=z"}, code: 255,
+			says: "rack must be set",
+		},
+		{
+			name: "cell without -zone", args: []string{"cell", "-pd=a:1", "-data=b", "-rack=r"}, code: 255,
+			says: "zone must be set",
+		},
+		{name: "proxy without -cfg", args: []string{"proxy"}, code: 255, says: "-cfg must be set"},
+		{
+			name: "proxy with a wrong -cfg", args: []string{"proxy", "-cfg=" + filepath.Join(dir, "none")}, code: 1,
+			says: "read -cfg",
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			p := testcluster.Start(t, t.TempDir(), "program", test.args[0], nil, test.args[1:]...)
@@ -60,7 +82,9 @@ func TestVersion(t *testing.T) {
 
 // A store or proxy that finds no PD when it starts ends after one pass over its list.
 func TestNoPDAtStart(t *testing.T) {
-	c := testcluster.New(t, testcluster.Options{PDs: 2, Stores: 1, Proxies: 1, Env: []string{"CELL_PD_DIAL_WAIT_MS=500"}})
+	c := testcluster.New(t, testcluster.Options{
+		PDs: 2, Stores: 1, Proxies: 1, Env: []string{"CELL_PD_DIAL_WAIT_MS=500"},
+	})
 	begin := time.Now()
 	c.StartStore(c.Stores[0])
 	c.StartProxy(c.Proxies[0])

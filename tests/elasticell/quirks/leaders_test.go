@@ -58,7 +58,9 @@ func evictLeaders(c *testcluster.Cluster, store uint64) {
 // Afterwards it moves leaders back.
 func TestTransferLimitAndBalance(t *testing.T) {
 	t.Parallel()
-	c := startWithoutProxies(t, 3, testcluster.Options{InitCells: 6, StoreFlags: []string{"-interval-heartbeat-cell=2"}})
+	c := startWithoutProxies(t, 3, testcluster.Options{
+		InitCells: 6, StoreFlags: []string{"-interval-heartbeat-cell=2"},
+	})
 	assert.Equal(t, "Peer 99999 not found", requestTransfer(c, c.ListCells()[0].Meta.ID, 99999).Error)
 	assert.Equal(t, "Cell 9999 not found", requestTransfer(c, 9999, 1).Error)
 	even := func() bool {
@@ -93,7 +95,9 @@ func TestTransferLimitAndBalance(t *testing.T) {
 // heartbeat.
 func TestTransferToLeaderHoldsSlot(t *testing.T) {
 	t.Parallel()
-	c := startWithoutProxies(t, 3, testcluster.Options{InitCells: 3, StoreFlags: []string{"-interval-heartbeat-cell=3"}})
+	c := startWithoutProxies(t, 3, testcluster.Options{
+		InitCells: 3, StoreFlags: []string{"-interval-heartbeat-cell=3"},
+	})
 	testcluster.Await(t, 60*time.Second, "PD has nothing to do", func() bool { return c.System().OperatorCount == 0 })
 	cells := c.ListCells()
 	held, other := cells[0], cells[1]
@@ -125,7 +129,8 @@ func TestTransferToDeadStore(t *testing.T) {
 		return false
 	})
 	for begin := time.Now(); time.Since(begin) < 6*time.Second; time.Sleep(500 * time.Millisecond) {
-		assert.Equal(t, "Scheduler not performed by limit", requestTransfer(c, other.Meta.ID, anyFollower(other).ID).Error)
+		assert.Equal(t, "Scheduler not performed by limit",
+			requestTransfer(c, other.Meta.ID, anyFollower(other).ID).Error)
 	}
 	a := c.CallLeader("GET", fmt.Sprintf("/pd/api/v1/cells/%d/operator", aimed.Meta.ID), "")
 	assert.Contains(t, a.Body, `"name":"transfer_leader"`)

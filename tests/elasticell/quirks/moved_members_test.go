@@ -66,11 +66,16 @@ func TestMovedInner(t *testing.T) {
 		t.Skip("run by TestMovedUnderTheSameNames")
 	}
 	n := &hostNames{t: t, ip: map[string]string{}}
-	c := testcluster.New(t, testcluster.Options{InitCells: 4, PDListRepeat: 8, StoreFlags: []string{"-interval-heartbeat-cell=1"}})
+	c := testcluster.New(t, testcluster.Options{
+		InitCells: 4, PDListRepeat: 8, StoreFlags: []string{"-interval-heartbeat-cell=1"},
+	})
 	place := func(pd *testcluster.PD) {
 		ip, host := n.move(pd.Name+".pd"), pd.Name+".pd"
 		pd.Client, pd.Peer, pd.RPC = ip+":2379", host+":2380", host+":20800"
-		pd.Flags = []string{"-urls-peer=http://" + ip + ":2380", "-urls-advertise-peer=http://" + host + ":2380", "-urls-advertise-client=http://" + host + ":2379"}
+		pd.Flags = []string{
+			"-urls-peer=http://" + ip + ":2380", "-urls-advertise-peer=http://" + host + ":2380",
+			"-urls-advertise-client=http://" + host + ":2379",
+		}
 	}
 	for _, pd := range c.PDs {
 		place(pd)

@@ -38,7 +38,9 @@ func newEtcdClient(t *testing.T, pds ...*testcluster.PD) *clientv3.Client {
 	for _, pd := range pds {
 		endpoints = append(endpoints, "http://"+pd.Client)
 	}
-	client, err := clientv3.New(clientv3.Config{Endpoints: endpoints, DialTimeout: 3 * time.Second, Logger: zap.NewNop()})
+	client, err := clientv3.New(clientv3.Config{
+		Endpoints: endpoints, DialTimeout: 3 * time.Second, Logger: zap.NewNop(),
+	})
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = client.Close() })
 	return client
@@ -67,7 +69,8 @@ func TestEtcdPaths(t *testing.T) {
 	assert.Contains(t, version, `"etcdserver":"3.`)
 	_, members := getBody(t, "http://"+pd.Client+"/v2/members")
 	for _, each := range c.PDs {
-		assert.Contains(t, members, fmt.Sprintf(`"name":"%s","peerURLs":["http://%s"],"clientURLs":["http://%s"]`, each.Name, each.Peer, each.Client))
+		assert.Contains(t, members, fmt.Sprintf(`"name":"%s","peerURLs":["http://%s"],"clientURLs":["http://%s"]`,
+			each.Name, each.Peer, each.Client))
 	}
 	_, metrics := getBody(t, "http://"+pd.Client+"/metrics")
 	assert.Contains(t, metrics, "etcd_server_has_leader 1")
@@ -171,7 +174,8 @@ func TestFiguresUnknownAfterElection(t *testing.T) {
 	known := func() bool {
 		var stores []testcluster.StoreInfo
 		var cells []testcluster.CellInfo
-		return c.GetValue("/pd/api/v1/stores", &stores) == nil && c.GetValue("/pd/api/v1/cells", &cells) == nil && len(cells) == 1 &&
+		return c.GetValue("/pd/api/v1/stores", &stores) == nil && c.GetValue("/pd/api/v1/cells", &cells) == nil &&
+			len(cells) == 1 &&
 			cells[0].Leader != nil && stores[0].Status.LastHeartbeatTS > 0
 	}
 	testcluster.Await(t, 20*time.Second, "everything is known", known)
@@ -223,7 +227,10 @@ func TestLostLeadershipWedgesPD(t *testing.T) {
 	c.Up()
 	first := c.AwaitLeader()
 	revokeLeaderLease(t, c)
-	testcluster.Await(t, 5*time.Second, "the other leads", func() bool { l := c.FindLeader(); return l != nil && l != first })
+	testcluster.Await(t, 5*time.Second, "the other leads", func() bool {
+		l := c.FindLeader()
+		return l != nil && l != first
+	})
 	time.Sleep(1500 * time.Millisecond) // one heartbeat of the proxy; registrations are loaded from etcd anyway
 	revokeLeaderLease(t, c)
 	testcluster.Await(t, 5*time.Second, "the leader has noticed", func() bool { return c.FindLeader() == nil })
@@ -253,14 +260,17 @@ func TestStalledLeaderIsWedged(t *testing.T) {
 	var next *testcluster.PD
 	testcluster.Await(t, 20*time.Second, "another leads", func() bool {
 		for _, pd := range otherPDs(c, stalled) {
-			if a, err := pd.CallAPI("GET", systemPath, "", redirectProbe, "probe"); err == nil && a.Status == http.StatusOK {
+			a, err := pd.CallAPI("GET", systemPath, "", redirectProbe, "probe")
+			if err == nil && a.Status == http.StatusOK {
 				next = pd
 			}
 		}
 		return next != nil
 	})
 	stalled.Thaw()
-	testcluster.Await(t, 10*time.Second, "the stalled PD knows that it lost", func() bool { return contains(stalled.Log(), "PD leadership lost") })
+	testcluster.Await(t, 10*time.Second, "the stalled PD knows that it lost", func() bool {
+		return contains(stalled.Log(), "PD leadership lost")
+	})
 	next.Kill()
 	third := c.AwaitLeader()
 	require.NotEqual(t, stalled.Name, third.Name)

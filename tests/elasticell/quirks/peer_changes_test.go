@@ -15,7 +15,9 @@ import (
 )
 
 // startPartially starts a cluster without its last stores. It returns those as toCome.
-func startPartially(t *testing.T, o testcluster.Options, later int) (c *testcluster.Cluster, toCome []*testcluster.Store) {
+func startPartially(
+	t *testing.T, o testcluster.Options, later int,
+) (c *testcluster.Cluster, toCome []*testcluster.Store) {
 	t.Helper()
 	c = testcluster.New(t, o)
 	all := c.Stores
@@ -47,7 +49,8 @@ func idleCheck(c *testcluster.Cluster) func() bool {
 // While cells move to new stores and away again, no client waits in vain, as long as no crash is switched on.
 func TestPeerChangesLoseNoAnswer(t *testing.T) {
 	t.Parallel()
-	c, toCome := startPartially(t, testcluster.Options{Stores: 5, InitCells: 8, StoreFlags: []string{"-enable-sync-raftlog=true"}}, 2)
+	c, toCome := startPartially(t,
+		testcluster.Options{Stores: 5, InitCells: 8, StoreFlags: []string{"-enable-sync-raftlog=true"}}, 2)
 	load := c.StartLoad(8)
 	for _, s := range toCome {
 		c.StartStore(s)
@@ -74,7 +77,9 @@ const answerLimit = 2 * time.Second
 // lists all of them as pending. The next report is correct.
 func TestFreshLeaderReportsAllPending(t *testing.T) {
 	t.Parallel()
-	c := startWithoutProxies(t, 3, testcluster.Options{InitCells: 1, StoreFlags: []string{"-interval-heartbeat-cell=3"}})
+	c := startWithoutProxies(t, 3, testcluster.Options{
+		InitCells: 1, StoreFlags: []string{"-interval-heartbeat-cell=3"},
+	})
 	// On a busy machine the followers may answer before the first report, or the test may see only the second
 	// one.
 	testcluster.Await(t, 2*time.Minute, "a new leader calls both others pending", func() bool {

@@ -48,7 +48,9 @@ func isTimeout(err error) bool {
 // store after another dies.
 func TestUnknownCommandEndsStore(t *testing.T) {
 	t.Parallel()
-	c := testcluster.New(t, testcluster.Options{PDs: 1, Stores: 1, Proxies: 1, SupportCMDs: []string{"ping", "del"}, PDFlags: []string{"-limit-replicas=1"}})
+	c := testcluster.New(t, testcluster.Options{
+		PDs: 1, Stores: 1, Proxies: 1, SupportCMDs: []string{"ping", "del"}, PDFlags: []string{"-limit-replicas=1"},
+	})
 	c.Up()
 	conn, err := dial(c.Proxies[0].Addr)
 	require.NoError(t, err)
@@ -62,14 +64,19 @@ func TestUnknownCommandEndsStore(t *testing.T) {
 // upper case. An empty list refuses everything.
 func TestSupportedCommands(t *testing.T) {
 	t.Parallel()
-	c := testcluster.New(t, testcluster.Options{PDs: 1, Stores: 1, Proxies: 2, SupportCMDs: []string{"ping", "get", "mget", "STRLEN"}, PDFlags: []string{"-limit-replicas=1"}})
+	c := testcluster.New(t, testcluster.Options{
+		PDs: 1, Stores: 1, Proxies: 2, SupportCMDs: []string{"ping", "get", "mget", "STRLEN"},
+		PDFlags: []string{"-limit-replicas=1"},
+	})
 	c.Up()
 	conn, err := dial(c.Proxies[0].Addr)
 	require.NoError(t, err)
 	defer conn.Close()
 	for _, test := range []struct{ words, want string }{
-		{"PING", "+PONG"}, {"get x", "$-1"}, {"info", "- command not support: info"}, {"HELLO 3", "- command not support: hello"},
-		{"strlen x", "- command not support: strlen"}, {"mget x", "- invalid command"}, {"get", "- command is not support"}, {"get x y", "- invalid command"},
+		{"PING", "+PONG"}, {"get x", "$-1"}, {"info", "- command not support: info"},
+		{"HELLO 3", "- command not support: hello"},
+		{"strlen x", "- command not support: strlen"}, {"mget x", "- invalid command"},
+		{"get", "- command is not support"}, {"get x y", "- invalid command"},
 	} {
 		got, err := sendCommand(conn, 5*time.Second, strings.Fields(test.words)...)
 		require.NoError(t, err)
@@ -92,10 +99,14 @@ func TestSupportedCommands(t *testing.T) {
 // commands in flight mistakes one key's value for another's.
 func TestAnswersAreSwapped(t *testing.T) {
 	t.Parallel()
-	c := testcluster.New(t, testcluster.Options{PDs: 1, Stores: 2, Proxies: 1, InitCells: 2, PDFlags: []string{"-limit-replicas=1"}})
+	c := testcluster.New(t, testcluster.Options{
+		PDs: 1, Stores: 2, Proxies: 1, InitCells: 2, PDFlags: []string{"-limit-replicas=1"},
+	})
 	c.Up()
 	slow := c.StoreByAddr(c.Stores[1]).Meta.ID
-	testcluster.Await(t, 30*time.Second, "each store has a cell", func() bool { return len(cellsLedBy(c, slow)) == 1 && c.IsFull() })
+	testcluster.Await(t, 30*time.Second, "each store has a cell", func() bool {
+		return len(cellsLedBy(c, slow)) == 1 && c.IsFull()
+	})
 	held := meta.Cell{Start: cellsLedBy(c, slow)[0].Meta.Start, End: cellsLedBy(c, slow)[0].Meta.End}
 	keys := map[bool]string{} // by whether the store that will freeze holds the key
 	for i := range 100 {
@@ -109,7 +120,8 @@ func TestAnswersAreSwapped(t *testing.T) {
 	require.NoError(t, err)
 	defer conn.Close()
 	c.Stores[1].Freeze(t)
-	_, err = fmt.Fprintf(conn, "*2\r\n$3\r\nGET\r\n$2\r\n%s\r\n*2\r\n$3\r\nGET\r\n$2\r\n%s\r\n", keys[true], keys[false])
+	_, err = fmt.Fprintf(conn, "*2\r\n$3\r\nGET\r\n$2\r\n%s\r\n*2\r\n$3\r\nGET\r\n$2\r\n%s\r\n",
+		keys[true], keys[false])
 	require.NoError(t, err)
 	require.NoError(t, conn.SetReadDeadline(time.Now().Add(20*time.Second)))
 	in := bufio.NewReader(conn)
@@ -127,13 +139,17 @@ func TestAnswersAreSwapped(t *testing.T) {
 // store returns and leads the same cells. Meanwhile other commands are answered.
 func TestCommandWaitsForPDNotification(t *testing.T) {
 	t.Parallel()
-	c := testcluster.New(t, testcluster.Options{PDs: 1, Stores: 1, Proxies: 1, PDFlags: []string{"-limit-replicas=1"}, PDListRepeat: 8})
+	c := testcluster.New(t, testcluster.Options{
+		PDs: 1, Stores: 1, Proxies: 1, PDFlags: []string{"-limit-replicas=1"}, PDListRepeat: 8,
+	})
 	c.Up()
 	conn, err := dial(c.Proxies[0].Addr)
 	require.NoError(t, err)
 	defer conn.Close()
 	c.Stores[0].Kill()
-	testcluster.Await(t, 5*time.Second, "the proxy has noticed", func() bool { return contains(c.Proxies[0].Log(), "connection to store broken") })
+	testcluster.Await(t, 5*time.Second, "the proxy has noticed", func() bool {
+		return contains(c.Proxies[0].Log(), "connection to store broken")
+	})
 	_, err = sendCommand(conn, time.Second, "PING")
 	require.True(t, isTimeout(err), "%v", err)
 	c.StartStore(c.Stores[0])
@@ -203,7 +219,10 @@ func TestBrokenConnectionLosesAnswers(t *testing.T) {
 // repeats the PDs often enough.
 func TestPDIsGivenUpForGood(t *testing.T) {
 	t.Parallel()
-	c := testcluster.New(t, testcluster.Options{PDs: 1, Stores: 2, Proxies: 2, PDFlags: []string{"-limit-replicas=2"}, Env: []string{"CELL_PD_DIAL_WAIT_MS=400"}})
+	c := testcluster.New(t, testcluster.Options{
+		PDs: 1, Stores: 2, Proxies: 2, PDFlags: []string{"-limit-replicas=2"},
+		Env: []string{"CELL_PD_DIAL_WAIT_MS=400"},
+	})
 	c.StartPDs()
 	c.StartStore(c.Stores[0])
 	testcluster.Await(t, 10*time.Second, "bootstrapped", func() bool { return c.System().AlreadyBootstrapped })
@@ -250,7 +269,8 @@ func TestPDIsGivenUpForGood(t *testing.T) {
 func TestNewPDLeaderEndsProxy(t *testing.T) {
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{
-		PDs: 1, Stores: 1, Proxies: 1, PDFlags: []string{"-limit-replicas=1"}, PDListRepeat: 8, Env: []string{"CELL_CRASH_ON_NEW_PD_LEADER=1"},
+		PDs: 1, Stores: 1, Proxies: 1, PDFlags: []string{"-limit-replicas=1"}, PDListRepeat: 8,
+		Env: []string{"CELL_CRASH_ON_NEW_PD_LEADER=1"},
 	})
 	c.Up()
 	c.PDs[0].Terminate()
@@ -287,9 +307,11 @@ func TestRegistrationsStay(t *testing.T) {
 	assert.Equal(t, 2, watchers(), "the old address stays")
 
 	// The JSON gateway of PD's etcd can list and delete registrations.
-	old := must(client.Get(ctx, "/pd/cluster/", clientv3.WithPrefix(), clientv3.WithSort(clientv3.SortByKey, clientv3.SortDescend), clientv3.WithLimit(1))).Kvs[0].Key
+	old := must(client.Get(ctx, "/pd/cluster/", clientv3.WithPrefix(),
+		clientv3.WithSort(clientv3.SortByKey, clientv3.SortDescend), clientv3.WithLimit(1))).Kvs[0].Key
 	for _, question := range []struct{ path, answer string }{{"range", `"kvs":`}, {"deleterange", `"deleted":"1"`}} {
-		assert.Contains(t, string(postToGateway(t, c.PDs[0], "kv/"+question.path, map[string][]byte{"key": old})), question.answer)
+		assert.Contains(t, string(postToGateway(t, c.PDs[0], "kv/"+question.path, map[string][]byte{"key": old})),
+			question.answer)
 	}
 	assert.Equal(t, 1, watchers())
 

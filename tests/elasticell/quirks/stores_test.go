@@ -54,7 +54,9 @@ func TestDuplicatedAddress(t *testing.T) {
 
 	require.Zero(t, deleteStore(c, old, "?force").Code)
 	c.StartStore(s)
-	testcluster.Await(t, 10*time.Second, "the store has registered anew", func() bool { return c.StoreByAddr(s).Meta.ID > old })
+	testcluster.Await(t, 10*time.Second, "the store has registered anew", func() bool {
+		return c.StoreByAddr(s).Meta.ID > old
+	})
 	assert.Equal(t, 4, c.System().StoreCount, "tombstones are counted")
 	assert.Equal(t, 1, c.System().TombStoneStoreCount)
 }
@@ -71,7 +73,9 @@ func TestFirstHeartbeat(t *testing.T) {
 	testcluster.Await(t, 10*time.Second, "bootstrapped", func() bool { return c.System().AlreadyBootstrapped })
 	began := time.Now()
 	assert.EqualValues(t, unknownTS, c.StoreByAddr(s).Status.LastHeartbeatTS)
-	testcluster.Await(t, 20*time.Second, "the store reports", func() bool { return c.StoreByAddr(s).Status.LastHeartbeatTS > 0 })
+	testcluster.Await(t, 20*time.Second, "the store reports", func() bool {
+		return c.StoreByAddr(s).Status.LastHeartbeatTS > 0
+	})
 	assert.Greater(t, time.Since(began), 2*time.Second)
 
 	var fs syscall.Statfs_t
@@ -105,7 +109,9 @@ func TestAddressChanges(t *testing.T) {
 	assert.Equal(t, before.Meta.ClientAddress, after.Meta.ClientAddress)
 	assert.Equal(t, "elsewhere", after.Meta.Lables[0].Value)
 
-	testcluster.Await(t, 20*time.Second, "others lead its cells", func() bool { return len(cellsLedBy(c, after.Meta.ID)) == 0 })
+	testcluster.Await(t, 20*time.Second, "others lead its cells", func() bool {
+		return len(cellsLedBy(c, after.Meta.ID)) == 0
+	})
 	offered := func() bool { // offers the store the leadership of all its cells
 		for _, cell := range c.ListCells() {
 			for _, p := range cell.Meta.Peers {
@@ -227,10 +233,14 @@ func mostLoadedStore(c *testcluster.Cluster) uint64 {
 // A heartbeat in flight overwrites the effect of DELETE in PD's memory with the old state.
 func TestDeleteRacesWithHeartbeat(t *testing.T) {
 	t.Parallel()
-	c := startWithoutProxies(t, 1, testcluster.Options{PDFlags: []string{"-limit-replicas=1"}, Env: []string{"CELL_PD_HEARTBEAT_WINDOW_MS=1500"}})
+	c := startWithoutProxies(t, 1, testcluster.Options{
+		PDFlags: []string{"-limit-replicas=1"}, Env: []string{"CELL_PD_HEARTBEAT_WINDOW_MS=1500"},
+	})
 	s := c.Stores[0]
 	id := c.StoreByAddr(s).Meta.ID
-	testcluster.Await(t, 20*time.Second, "one heartbeat follows the other", func() bool { return c.StoreByAddr(s).Status.LastHeartbeatTS > 0 })
+	testcluster.Await(t, 20*time.Second, "one heartbeat follows the other", func() bool {
+		return c.StoreByAddr(s).Status.LastHeartbeatTS > 0
+	})
 	testcluster.Await(t, 20*time.Second, "Up is written back", func() bool {
 		require.Zero(t, deleteStore(c, id, "").Code)
 		time.Sleep(1200 * time.Millisecond)

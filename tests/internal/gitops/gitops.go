@@ -36,7 +36,8 @@ type Verdict struct {
 
 // argoOf translates the words of kstatus into those of Argo CD.
 var argoOf = map[status.Status]string{
-	status.CurrentStatus: "Healthy", status.InProgressStatus: "Progressing", status.FailedStatus: "Degraded", status.TerminatingStatus: "",
+	status.CurrentStatus: "Healthy", status.InProgressStatus: "Progressing", status.FailedStatus: "Degraded",
+	status.TerminatingStatus: "",
 }
 
 // Agrees reports whether all tools see the same. kstatus has no word for a paused cluster, which it takes for busy.

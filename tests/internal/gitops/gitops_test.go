@@ -25,13 +25,30 @@ func TestJudge(t *testing.T) {
 		kstatus string
 		argo    string
 	}{
-		"new, with the CRD's default": {func(c *v1alpha1.CellCluster) { c.Status = v1alpha1.CellClusterStatus{ObservedGeneration: -1} }, "InProgress", "Progressing"},
-		"ready":                       {func(*v1alpha1.CellCluster) {}, "Current", "Healthy"},
-		"edited since it was ready":   {func(c *v1alpha1.CellCluster) { c.Generation++ }, "InProgress", "Progressing"},
-		"busy":                        {func(c *v1alpha1.CellCluster) { c.Status.Conditions = []metav1.Condition{notReady} }, "InProgress", "Progressing"},
-		"stalled":                     {func(c *v1alpha1.CellCluster) { c.Status.Conditions = []metav1.Condition{notReady, stalled} }, "Failed", "Degraded"},
-		"paused":                      {func(c *v1alpha1.CellCluster) { c.Generation++; c.Spec.Paused = true }, "InProgress", "Suspended"},
-		"being deleted":               {func(c *v1alpha1.CellCluster) { c.DeletionTimestamp = &metav1.Time{Time: time.Now()} }, "Terminating", ""},
+		"new, with the CRD's default": {
+			change:  func(c *v1alpha1.CellCluster) { c.Status = v1alpha1.CellClusterStatus{ObservedGeneration: -1} },
+			kstatus: "InProgress", argo: "Progressing",
+		},
+		"ready": {change: func(*v1alpha1.CellCluster) {}, kstatus: "Current", argo: "Healthy"},
+		"edited since it was ready": {
+			change: func(c *v1alpha1.CellCluster) { c.Generation++ }, kstatus: "InProgress", argo: "Progressing",
+		},
+		"busy": {
+			change:  func(c *v1alpha1.CellCluster) { c.Status.Conditions = []metav1.Condition{notReady} },
+			kstatus: "InProgress", argo: "Progressing",
+		},
+		"stalled": {
+			change:  func(c *v1alpha1.CellCluster) { c.Status.Conditions = []metav1.Condition{notReady, stalled} },
+			kstatus: "Failed", argo: "Degraded",
+		},
+		"paused": {
+			change: func(c *v1alpha1.CellCluster) { c.Generation++; c.Spec.Paused = true }, kstatus: "InProgress",
+			argo: "Suspended",
+		},
+		"being deleted": {
+			change:  func(c *v1alpha1.CellCluster) { c.DeletionTimestamp = &metav1.Time{Time: time.Now()} },
+			kstatus: "Terminating",
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -58,7 +58,8 @@ const maxControlPlanes = 64
 func reserveName(stem string) (string, *os.File, error) {
 	for i := range maxControlPlanes {
 		name := fmt.Sprintf("%s-%d", stem, i)
-		lock, err := os.OpenFile(filepath.Join(os.TempDir(), "cell-cluster-"+name+".lock"), os.O_CREATE|os.O_RDWR, 0o644)
+		lock, err := os.OpenFile(filepath.Join(os.TempDir(), "cell-cluster-"+name+".lock"),
+			os.O_CREATE|os.O_RDWR, 0o644)
 		if err != nil {
 			return "", nil, fmt.Errorf("lock the name %s: %w", name, err)
 		}
@@ -67,5 +68,6 @@ func reserveName(stem string) (string, *os.File, error) {
 		}
 		lock.Close()
 	}
-	return "", nil, fmt.Errorf("%d control planes named %s run already; end the tests that left them", maxControlPlanes, stem)
+	return "", nil,
+		fmt.Errorf("%d control planes named %s run already; end the tests that left them", maxControlPlanes, stem)
 }

@@ -20,7 +20,9 @@ import (
 )
 
 // Definitions identifies the resource of CustomResourceDefinitions.
-var Definitions = schema.GroupVersionResource{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions"}
+var Definitions = schema.GroupVersionResource{
+	Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions",
+}
 
 // ReadYAML reads an object from a YAML file.
 func ReadYAML(path string) (*unstructured.Unstructured, error) {
@@ -53,7 +55,9 @@ func InstallDefinition(ctx context.Context, config *rest.Config) error {
 	if err != nil {
 		return fmt.Errorf("make client: %w", err)
 	}
-	if _, err := client.Resource(Definitions).Apply(ctx, definition.GetName(), definition, metav1.ApplyOptions{FieldManager: "test", Force: true}); err != nil {
+	if _, err := client.Resource(Definitions).Apply(ctx, definition.GetName(), definition, metav1.ApplyOptions{
+		FieldManager: "test", Force: true,
+	}); err != nil {
 		return fmt.Errorf("install the definition: %w", err)
 	}
 	return AwaitDefinition(ctx, client, definition.GetName())
@@ -61,21 +65,22 @@ func InstallDefinition(ctx context.Context, config *rest.Config) error {
 
 // AwaitDefinition waits until the API server serves a CRD.
 func AwaitDefinition(ctx context.Context, client dynamic.Interface, name string) error {
-	err := wait.PollUntilContextTimeout(ctx, 50*time.Millisecond, 5*time.Minute, true, func(ctx context.Context) (bool, error) {
-		live, err := client.Resource(Definitions).Get(ctx, name, metav1.GetOptions{})
-		if err != nil {
-			return false, err
-		}
-		conditions, _, _ := unstructured.NestedSlice(live.Object, "status", "conditions")
-		for _, c := range conditions {
-			if m, ok := c.(map[string]any); ok && m["type"] == "Established" && m["status"] == "True" {
-				// The new paths respond shortly after the condition Established is set.
-				_, err := client.Resource(CellClusters).Namespace("default").List(ctx, metav1.ListOptions{Limit: 1})
-				return err == nil, nil
+	err := wait.PollUntilContextTimeout(ctx, 50*time.Millisecond, 5*time.Minute, true,
+		func(ctx context.Context) (bool, error) {
+			live, err := client.Resource(Definitions).Get(ctx, name, metav1.GetOptions{})
+			if err != nil {
+				return false, err
 			}
-		}
-		return false, nil
-	})
+			conditions, _, _ := unstructured.NestedSlice(live.Object, "status", "conditions")
+			for _, c := range conditions {
+				if m, ok := c.(map[string]any); ok && m["type"] == "Established" && m["status"] == "True" {
+					// The new paths respond shortly after the condition Established is set.
+					_, err := client.Resource(CellClusters).Namespace("default").List(ctx, metav1.ListOptions{Limit: 1})
+					return err == nil, nil
+				}
+			}
+			return false, nil
+		})
 	if err != nil {
 		return fmt.Errorf("wait for the definition %s: %w", name, err)
 	}

@@ -137,7 +137,8 @@ func (c *ControlPlane) Config() (*rest.Config, error) {
 
 // Kubectl runs kubectl with the given input and returns its output.
 func (c *ControlPlane) Kubectl(ctx context.Context, input []byte, args ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, filepath.Join(c.Bin, "kubectl"), append([]string{"--kubeconfig=" + c.Kubeconfig}, args...)...)
+	cmd := exec.CommandContext(ctx, filepath.Join(c.Bin, "kubectl"),
+		append([]string{"--kubeconfig=" + c.Kubeconfig}, args...)...)
 	cmd.Stdin = bytes.NewReader(input)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
@@ -152,7 +153,8 @@ func (c *ControlPlane) runTool(ctx context.Context, args ...string) ([]byte, err
 	if err != nil {
 		return nil, err
 	}
-	cmd := exec.CommandContext(ctx, c.tool, append(args, "--name="+c.name, "--state-dir="+filepath.Join(c.dir, "state"))...)
+	cmd := exec.CommandContext(ctx, c.tool,
+		append(args, "--name="+c.name, "--state-dir="+filepath.Join(c.dir, "state"))...)
 	cmd.Env = append(os.Environ(), "CELL_CLUSTER_TOOLS="+filepath.Join(root, "tests", "cluster", "tools"))
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr

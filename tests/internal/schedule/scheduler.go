@@ -87,7 +87,8 @@ func Start(ctx context.Context, o Options) (_ *Scheduler, err error) {
 			return nil, err
 		}
 	}
-	s.URL, s.HealthURL = fmt.Sprintf("http://127.0.0.1:%d%s", s.ports[0], server.Prefix), fmt.Sprintf("http://127.0.0.1:%d", s.ports[1])
+	s.URL, s.HealthURL = fmt.Sprintf("http://127.0.0.1:%d%s", s.ports[0], server.Prefix),
+		fmt.Sprintf("http://127.0.0.1:%d", s.ports[1])
 	if !o.WithoutExtender {
 		if err := s.StartExtender(ctx); err != nil {
 			return nil, err
@@ -106,7 +107,8 @@ func (s *Scheduler) StartExtender(ctx context.Context) (err error) {
 		kubeconfig = s.options.Plane.Kubeconfig
 	}
 	s.extender, err = s.startProcess("extender", s.options.ExtenderProgram, "--kubeconfig="+kubeconfig, "-v=2",
-		fmt.Sprintf("--extender-addr=127.0.0.1:%d", s.ports[0]), "--http-addr="+strings.TrimPrefix(s.HealthURL, "http://"))
+		fmt.Sprintf("--extender-addr=127.0.0.1:%d", s.ports[0]),
+		"--http-addr="+strings.TrimPrefix(s.HealthURL, "http://"))
 	if err != nil {
 		return err
 	}
@@ -128,7 +130,8 @@ func (s *Scheduler) StartKubeScheduler(ctx context.Context) error {
 	}
 	// If a flag is given twice, the last one counts.
 	args = append(args, "--config="+path, "--bind-address=127.0.0.1", fmt.Sprintf("--secure-port=%d", s.ports[2]))
-	s.kubeScheduler, err = s.startProcess("kube-scheduler", filepath.Join(s.options.Plane.Bin, "kube-scheduler"), args...)
+	s.kubeScheduler, err = s.startProcess("kube-scheduler", filepath.Join(s.options.Plane.Bin, "kube-scheduler"),
+		args...)
 	if err != nil {
 		return err
 	}
@@ -161,9 +164,11 @@ func (s *Scheduler) renderConfiguration(ctx context.Context) (text []byte, args 
 	if err != nil {
 		return nil, nil, err
 	}
-	cmd := exec.CommandContext(ctx, filepath.Join(s.options.Plane.Bin, "helm"), "template", "x", filepath.Join(root, "charts", "cell-operator"),
+	cmd := exec.CommandContext(ctx, filepath.Join(s.options.Plane.Bin, "helm"), "template", "x",
+		filepath.Join(root, "charts", "cell-operator"),
 		"--show-only=templates/scheduler.yaml", "--set=scheduler.create=true",
-		fmt.Sprintf("--set=scheduler.extender.port=%d,scheduler.extender.ignorable=%t", s.ports[0], s.options.ExtenderIgnorable))
+		fmt.Sprintf("--set=scheduler.extender.port=%d,scheduler.extender.ignorable=%t", s.ports[0],
+			s.options.ExtenderIgnorable))
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	rendered, err := cmd.Output()
@@ -211,7 +216,9 @@ func (s *Scheduler) adaptConfiguration(text string) ([]byte, error) {
 
 // startProcess starts a program in its own process group, so that an interrupt from the terminal does not reach it.
 func (s *Scheduler) startProcess(name, program string, args ...string) (*process, error) {
-	p := &process{cmd: exec.Command(program, args...), done: make(chan struct{}), log: filepath.Join(s.dir, name+".log")}
+	p := &process{
+		cmd: exec.Command(program, args...), done: make(chan struct{}), log: filepath.Join(s.dir, name+".log"),
+	}
 	log, err := os.OpenFile(p.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("open log: %w", err)

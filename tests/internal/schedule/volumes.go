@@ -21,7 +21,8 @@ import (
 )
 
 // insecureClient accepts kube-scheduler's self-signed certificate.
-var insecureClient = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}} //nolint:gosec // a loopback address
+// insecureClient is for loopback addresses.
+var insecureClient = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
 
 // StorageClass is the storage class of local volumes that are provisioned once a pod has a node.
 const StorageClass = "made-locally"
@@ -49,7 +50,8 @@ func ProvisionVolumes(ctx context.Context, kube kubernetes.Interface) (stop func
 	factory := informers.NewSharedInformerFactory(kube, 0)
 	handleClaim := func(o any) {
 		claim, ok := o.(*corev1.PersistentVolumeClaim)
-		if !ok || claim.Spec.StorageClassName == nil || *claim.Spec.StorageClassName != StorageClass || claim.Spec.VolumeName != "" {
+		if !ok || claim.Spec.StorageClassName == nil || *claim.Spec.StorageClassName != StorageClass ||
+			claim.Spec.VolumeName != "" {
 			return
 		}
 		name, node := "pv-"+string(claim.UID), claim.Annotations[selectedNodeAnnotation]
@@ -60,16 +62,19 @@ func ProvisionVolumes(ctx context.Context, kube kubernetes.Interface) (stop func
 		}
 		made[name] = true
 		running.Go(func() {
-			if _, err := kube.CoreV1().PersistentVolumes().Create(ctx, newLocalVolume(name, node, claim), metav1.CreateOptions{}); err != nil && ctx.Err() == nil {
+			_, err := kube.CoreV1().PersistentVolumes().Create(ctx, newLocalVolume(name, node, claim),
+				metav1.CreateOptions{})
+			if err != nil && ctx.Err() == nil {
 				mu.Lock()
 				defer mu.Unlock()
 				failures = append(failures, fmt.Errorf("make volume: %w", err))
 			}
 		})
 	}
-	if _, err := factory.Core().V1().PersistentVolumeClaims().Informer().AddEventHandler(cache.ResourceEventHandlerFuncs{
-		AddFunc: handleClaim, UpdateFunc: func(_, o any) { handleClaim(o) },
-	}); err != nil {
+	if _, err := factory.Core().V1().PersistentVolumeClaims().Informer().AddEventHandler(
+		cache.ResourceEventHandlerFuncs{
+			AddFunc: handleClaim, UpdateFunc: func(_, o any) { handleClaim(o) },
+		}); err != nil {
 		cancel()
 		return nil, fmt.Errorf("watch claims: %w", err)
 	}
@@ -86,13 +91,23 @@ func newLocalVolume(name, node string, claim *corev1.PersistentVolumeClaim) *cor
 	return &corev1.PersistentVolume{
 		ObjectMeta: metav1.ObjectMeta{Name: name},
 		Spec: corev1.PersistentVolumeSpec{
-			Capacity: claim.Spec.Resources.Requests, AccessModes: claim.Spec.AccessModes, StorageClassName: StorageClass,
+			Capacity: claim.Spec.Resources.Requests, AccessModes: claim.Spec.AccessModes,
+			StorageClassName:              StorageClass,
 			PersistentVolumeReclaimPolicy: corev1.PersistentVolumeReclaimDelete,
-			ClaimRef:                      &corev1.ObjectReference{Kind: "PersistentVolumeClaim", APIVersion: "v1", Namespace: claim.Namespace, Name: claim.Name, UID: claim.UID},
-			PersistentVolumeSource:        corev1.PersistentVolumeSource{Local: &corev1.LocalVolumeSource{Path: "/volumes/" + name}},
-			NodeAffinity: &corev1.VolumeNodeAffinity{Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
-				MatchExpressions: []corev1.NodeSelectorRequirement{{Key: corev1.LabelHostname, Operator: corev1.NodeSelectorOpIn, Values: []string{node}}},
-			}}}},
+			ClaimRef: &corev1.ObjectReference{
+				Kind: "PersistentVolumeClaim", APIVersion: "v1", Namespace: claim.Namespace, Name: claim.Name,
+				UID: claim.UID,
+			},
+			PersistentVolumeSource: corev1.PersistentVolumeSource{
+				Local: &corev1.LocalVolumeSource{Path: "/volumes/" + name},
+			},
+			NodeAffinity: &corev1.VolumeNodeAffinity{
+				Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
+					MatchExpressions: []corev1.NodeSelectorRequirement{{
+						Key: corev1.LabelHostname, Operator: corev1.NodeSelectorOpIn, Values: []string{node},
+					}},
+				}}},
+			},
 		},
 	}
 }

@@ -56,7 +56,8 @@ func (n *Nodes) advancePod(ctx context.Context, key types.NamespacedName) (time.
 		}
 		return 0, n.bindPod(ctx, pod)
 	}
-	if claim := n.claimOf(pod); claim != nil && claim.Status.Phase == corev1.ClaimBound && !equality.Semantic.DeepEqual(claim.Status.Capacity, claim.Spec.Resources.Requests) {
+	if claim := n.claimOf(pod); claim != nil && claim.Status.Phase == corev1.ClaimBound &&
+		!equality.Semantic.DeepEqual(claim.Status.Capacity, claim.Spec.Resources.Requests) {
 		if err := n.writeClaimStatus(ctx, claim); err != nil {
 			return 0, err
 		}
@@ -130,15 +131,23 @@ func (n *Nodes) provisionVolume(ctx context.Context, claim *corev1.PersistentVol
 		Spec: corev1.PersistentVolumeSpec{
 			Capacity: claim.Spec.Resources.Requests, AccessModes: claim.Spec.AccessModes,
 			PersistentVolumeReclaimPolicy: corev1.PersistentVolumeReclaimDelete,
-			PersistentVolumeSource:        corev1.PersistentVolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: "/played"}},
-			ClaimRef:                      &corev1.ObjectReference{Kind: "PersistentVolumeClaim", APIVersion: "v1", Namespace: claim.Namespace, Name: claim.Name, UID: claim.UID},
+			PersistentVolumeSource: corev1.PersistentVolumeSource{
+				HostPath: &corev1.HostPathVolumeSource{Path: "/played"},
+			},
+			ClaimRef: &corev1.ObjectReference{
+				Kind: "PersistentVolumeClaim", APIVersion: "v1", Namespace: claim.Namespace, Name: claim.Name,
+				UID: claim.UID,
+			},
 		},
 	}
-	if _, err := n.kube.CoreV1().PersistentVolumes().Create(ctx, volume, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
+	_, err := n.kube.CoreV1().PersistentVolumes().Create(ctx, volume, metav1.CreateOptions{})
+	if err != nil && !apierrors.IsAlreadyExists(err) {
 		return fmt.Errorf("make volume: %w", err)
 	}
 	body := fmt.Appendf(nil, `{"spec":{"volumeName":%q}}`, volume.Name)
-	if _, err := n.kube.CoreV1().PersistentVolumeClaims(claim.Namespace).Patch(ctx, claim.Name, types.MergePatchType, body, metav1.PatchOptions{}); err != nil {
+	_, err = n.kube.CoreV1().PersistentVolumeClaims(claim.Namespace).Patch(ctx, claim.Name,
+		types.MergePatchType, body, metav1.PatchOptions{})
+	if err != nil {
 		return fmt.Errorf("bind claim to its volume: %w", err)
 	}
 	return nil
@@ -146,12 +155,16 @@ func (n *Nodes) provisionVolume(ctx context.Context, claim *corev1.PersistentVol
 
 // writeClaimStatus marks a claim as bound, with the requested size.
 func (n *Nodes) writeClaimStatus(ctx context.Context, claim *corev1.PersistentVolumeClaim) error {
-	status := corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimBound, AccessModes: claim.Spec.AccessModes, Capacity: claim.Spec.Resources.Requests}
+	status := corev1.PersistentVolumeClaimStatus{
+		Phase: corev1.ClaimBound, AccessModes: claim.Spec.AccessModes, Capacity: claim.Spec.Resources.Requests,
+	}
 	body, err := json.Marshal(map[string]any{"status": status})
 	if err != nil {
 		return fmt.Errorf("encode claim: %w", err)
 	}
-	if _, err := n.kube.CoreV1().PersistentVolumeClaims(claim.Namespace).Patch(ctx, claim.Name, types.MergePatchType, body, metav1.PatchOptions{}, "status"); err != nil {
+	_, err = n.kube.CoreV1().PersistentVolumeClaims(claim.Namespace).Patch(ctx, claim.Name,
+		types.MergePatchType, body, metav1.PatchOptions{}, "status")
+	if err != nil {
 		return fmt.Errorf("bind claim: %w", err)
 	}
 	return nil
@@ -200,7 +213,8 @@ func (n *Nodes) writeStatus(ctx context.Context, pod *corev1.Pod, status corev1.
 	if err != nil {
 		return fmt.Errorf("encode status: %w", err)
 	}
-	_, err = n.kube.CoreV1().Pods(pod.Namespace).Patch(ctx, pod.Name, types.MergePatchType, body, metav1.PatchOptions{}, "status")
+	_, err = n.kube.CoreV1().Pods(pod.Namespace).Patch(ctx, pod.Name, types.MergePatchType, body,
+		metav1.PatchOptions{}, "status")
 	if apierrors.IsNotFound(err) || apierrors.IsConflict(err) {
 		return nil
 	}

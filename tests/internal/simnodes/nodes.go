@@ -77,8 +77,10 @@ func New(ctx context.Context, config *rest.Config, nodes int, reportError func(e
 	n := &Nodes{
 		ReportError: reportError, HeartbeatInterval: defaultHeartbeatInterval, kube: kube, nodes: nodes,
 		queue: workqueue.NewTypedRateLimitingQueue(
-			workqueue.NewTypedItemExponentialFailureRateLimiter[types.NamespacedName](20*time.Millisecond, time.Second)),
-		endpoints: map[string]endpoint{}, running: map[types.NamespacedName]process{}, clusters: map[types.NamespacedName]*cluster{},
+			workqueue.NewTypedItemExponentialFailureRateLimiter[types.NamespacedName](20*time.Millisecond,
+				time.Second)),
+		endpoints: map[string]endpoint{}, running: map[types.NamespacedName]process{},
+		clusters: map[types.NamespacedName]*cluster{},
 	}
 	for i := 1; i <= nodes; i++ {
 		if err := n.addNode(ctx, i); err != nil {
@@ -90,7 +92,9 @@ func New(ctx context.Context, config *rest.Config, nodes int, reportError func(e
 
 func (n *Nodes) watchObjects() error {
 	managed := informers.NewSharedInformerFactoryWithOptions(n.kube, 0, informers.WithTransform(stripManagedFields),
-		informers.WithTweakListOptions(func(o *metav1.ListOptions) { o.LabelSelector = naming.LabelManagedBy + "=" + naming.ManagedBy }))
+		informers.WithTweakListOptions(func(o *metav1.ListOptions) {
+			o.LabelSelector = naming.LabelManagedBy + "=" + naming.ManagedBy
+		}))
 	// Pods run and claims are mounted even if they have lost their labels.
 	all := informers.NewSharedInformerFactoryWithOptions(n.kube, 0, informers.WithTransform(stripManagedFields))
 	n.factories = []informers.SharedInformerFactory{managed, all}
@@ -106,10 +110,14 @@ func (n *Nodes) watchObjects() error {
 	if err != nil {
 		return fmt.Errorf("watch pods: %w", err)
 	}
-	claims, err := all.Core().V1().PersistentVolumeClaims().Informer().AddEventHandler(cache.ResourceEventHandlerFuncs{UpdateFunc: func(_, o any) {
-		claim := o.(*corev1.PersistentVolumeClaim)
-		n.queue.Add(types.NamespacedName{Namespace: claim.Namespace, Name: strings.TrimPrefix(claim.Name, naming.DataVolume+"-")})
-	}})
+	claims, err := all.Core().V1().PersistentVolumeClaims().Informer().AddEventHandler(cache.ResourceEventHandlerFuncs{
+		UpdateFunc: func(_, o any) {
+			claim := o.(*corev1.PersistentVolumeClaim)
+			n.queue.Add(types.NamespacedName{
+				Namespace: claim.Namespace, Name: strings.TrimPrefix(claim.Name, naming.DataVolume+"-"),
+			})
+		},
+	})
 	if err != nil {
 		return fmt.Errorf("watch claims: %w", err)
 	}
@@ -199,7 +207,11 @@ func (n *Nodes) addNode(ctx context.Context, i int) error {
 		ObjectMeta: metav1.ObjectMeta{Name: nodeName(i), Labels: map[string]string{
 			corev1.LabelHostname: nodeName(i), corev1.LabelTopologyZone: fmt.Sprintf("zone-%d", i),
 		}},
-		Status: corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue, Reason: "KubeletReady"}}},
+		Status: corev1.NodeStatus{
+			Conditions: []corev1.NodeCondition{{
+				Type: corev1.NodeReady, Status: corev1.ConditionTrue, Reason: "KubeletReady",
+			}},
+		},
 	}
 	if _, err := n.kube.CoreV1().Nodes().Create(ctx, node, metav1.CreateOptions{}); err != nil {
 		return fmt.Errorf("create node: %w", err)

@@ -84,7 +84,8 @@ func (n *Nodes) WipeVolume(pod types.NamespacedName) {
 	n.running[pod] = p
 	delete(n.endpoints, p.ip)
 	n.mu.Unlock()
-	if claim, err := n.claims.PersistentVolumeClaims(pod.Namespace).Get(naming.DataVolume + "-" + pod.Name); err == nil {
+	claim, err := n.claims.PersistentVolumeClaims(pod.Namespace).Get(naming.DataVolume + "-" + pod.Name)
+	if err == nil {
 		c.stop(pod.Name, claim.UID)
 	}
 	n.queue.Add(pod)

@@ -12,7 +12,9 @@ import (
 func pendingStatus(pod *corev1.Pod, why string) corev1.PodStatus {
 	s := *pod.Status.DeepCopy()
 	s.Phase = corev1.PodPending
-	s.Conditions = updateConditions(pod, corev1.PodCondition{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: corev1.PodReasonUnschedulable, Message: why})
+	s.Conditions = updateConditions(pod, corev1.PodCondition{
+		Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: corev1.PodReasonUnschedulable, Message: why,
+	})
 	return s
 }
 

@@ -61,7 +61,9 @@ func (l *Lab) CheckAtRest() {
 	l.checkNoWrites(before, "twenty syncs")
 	l.CrashOperator()
 	l.StartOperator(nil)
-	l.WaitUntil(func() bool { return l.operator.syncs.Load() > 0 }, func() string { return "the new operator has synced" })
+	l.WaitUntil(func() bool { return l.operator.syncs.Load() > 0 }, func() string {
+		return "the new operator has synced"
+	})
 	l.AwaitQuiet()
 	l.triggerSyncs(10)
 	l.checkNoWrites(nil, "a new operator")
@@ -112,7 +114,8 @@ func (l *Lab) triggerSyncs(times int64) {
 		require.Less(l.T, i, 100*int(times), "events cause no sync")
 		body := fmt.Appendf(nil, `{"metadata":{"annotations":{"touched":"%d"}}}`, i)
 		pod := []string{l.Name + "-pd-0", l.Name + "-store-0"}[i%2]
-		_, err := l.Kube.CoreV1().Pods(l.Namespace).Patch(context.Background(), pod, types.MergePatchType, body, metav1.PatchOptions{})
+		_, err := l.Kube.CoreV1().Pods(l.Namespace).Patch(context.Background(), pod, types.MergePatchType, body,
+			metav1.PatchOptions{})
 		require.NoError(l.T, err)
 		time.Sleep(25 * time.Millisecond) // simultaneous events would cause a single sync
 	}

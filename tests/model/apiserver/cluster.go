@@ -110,7 +110,9 @@ func (l *Lab) CreateCluster(text string, edits ...Edit) *unstructured.Unstructur
 	l.T.Helper()
 	o := ParseManifest(l.T, text)
 	All(edits...)(l.T, o)
-	live, err := l.Clusters().Create(context.Background(), o, metav1.CreateOptions{FieldValidation: metav1.FieldValidationStrict})
+	live, err := l.Clusters().Create(context.Background(), o, metav1.CreateOptions{
+		FieldValidation: metav1.FieldValidationStrict,
+	})
 	require.NoError(l.T, err)
 	return live
 }
@@ -133,7 +135,8 @@ func (l *Lab) EditCluster(edits ...Edit) {
 // GetCluster reads the cluster.
 func (l *Lab) GetCluster() *v1alpha1.CellCluster {
 	l.T.Helper()
-	c, err := l.Cells.DeepfabricV1alpha1().CellClusters(l.Namespace).Get(context.Background(), l.Name, metav1.GetOptions{})
+	c, err := l.Cells.DeepfabricV1alpha1().CellClusters(l.Namespace).Get(context.Background(),
+		l.Name, metav1.GetOptions{})
 	require.NoError(l.T, err)
 	return c
 }
@@ -164,7 +167,8 @@ func (l *Lab) AwaitCluster(what string, condition func(*v1alpha1.CellCluster) bo
 
 // IsReady reports whether a cluster is ready with its latest spec.
 func IsReady(c *v1alpha1.CellCluster) bool {
-	return c.Status.ObservedGeneration == c.Generation && meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha1.ConditionReady)
+	return c.Status.ObservedGeneration == c.Generation &&
+		meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha1.ConditionReady)
 }
 
 // AwaitReady waits until the cluster is ready with its latest spec.
@@ -224,7 +228,9 @@ func (l *Lab) Key() types.NamespacedName {
 // PodUIDs returns the names and UIDs of the cluster's pods by component.
 func (l *Lab) PodUIDs() map[string][]string {
 	l.T.Helper()
-	pods, err := l.Kube.CoreV1().Pods(l.Namespace).List(context.Background(), metav1.ListOptions{LabelSelector: l.Selector()})
+	pods, err := l.Kube.CoreV1().Pods(l.Namespace).List(context.Background(), metav1.ListOptions{
+		LabelSelector: l.Selector(),
+	})
 	require.NoError(l.T, err)
 	out := map[string][]string{}
 	for i := range pods.Items {
@@ -241,7 +247,8 @@ func (l *Lab) PodUIDs() map[string][]string {
 // Claim returns the claim of a pod, or nil.
 func (l *Lab) Claim(pod string) *corev1.PersistentVolumeClaim {
 	l.T.Helper()
-	claim, err := l.Kube.CoreV1().PersistentVolumeClaims(l.Namespace).Get(context.Background(), naming.DataVolume+"-"+pod, metav1.GetOptions{})
+	claim, err := l.Kube.CoreV1().PersistentVolumeClaims(l.Namespace).Get(context.Background(),
+		naming.DataVolume+"-"+pod, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
 		return nil
 	}
@@ -252,7 +259,8 @@ func (l *Lab) Claim(pod string) *corev1.PersistentVolumeClaim {
 // Volume returns the volume of a pod's claim.
 func (l *Lab) Volume(pod string) *corev1.PersistentVolume {
 	l.T.Helper()
-	volume, err := l.Kube.CoreV1().PersistentVolumes().Get(context.Background(), l.Claim(pod).Spec.VolumeName, metav1.GetOptions{})
+	volume, err := l.Kube.CoreV1().PersistentVolumes().Get(context.Background(),
+		l.Claim(pod).Spec.VolumeName, metav1.GetOptions{})
 	require.NoError(l.T, err)
 	return volume
 }
@@ -261,7 +269,8 @@ func (l *Lab) Volume(pod string) *corev1.PersistentVolume {
 func (l *Lab) RequestReplacement(pod string) {
 	l.T.Helper()
 	body := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:"true"}}}`, naming.AnnotationReplace)
-	_, err := l.Kube.CoreV1().PersistentVolumeClaims(l.Namespace).Patch(context.Background(), l.Claim(pod).Name, types.MergePatchType, body, metav1.PatchOptions{})
+	_, err := l.Kube.CoreV1().PersistentVolumeClaims(l.Namespace).Patch(context.Background(), l.Claim(pod).Name,
+		types.MergePatchType, body, metav1.PatchOptions{})
 	require.NoError(l.T, err)
 }
 

@@ -30,8 +30,8 @@ import (
 //	an edit during an upgrade or scale-in      TestEditDuringOperation, and at any moment model.TestChangesOfMind
 //	an edit during a failover                  model.TestChangesOfMind, and the workloads "upgrade in a failover" and
 //	                                           "failover not allowed, then allowed"
-//	a missing or crashing image                api.TestFailingPodsAreReported for new clusters, fields.TestGoodHealsBad for
-//	                                           existing ones
+//	a missing or crashing image                api.TestFailingPodsAreReported for new clusters, fields.TestGoodHealsBad
+//	                                           for existing ones
 //	a PD that answers with code 1 or garbage   TestPDAnswersNonsense, and at each write model.TestPDTrouble
 //	a node that returns                        the failover workloads of package model, and e2e on real nodes
 //	a claim stuck in Terminating               TestStuckClaim
@@ -55,7 +55,8 @@ func newReadyLab(t *testing.T, text string, edits ...Edit) *Lab {
 func TestEditsInARow(t *testing.T) {
 	l := newReadyLab(t, MinimalCluster)
 	for i := range 5 {
-		l.EditCluster(Set("spec.store.image", fmt.Sprintf(`"store:%d"`, i)), Set("spec.proxy.replicas", fmt.Sprint(i%3+1)), Set("spec.pd.labels", fmt.Sprintf("{l%d: x}", i)))
+		l.EditCluster(Set("spec.store.image", fmt.Sprintf(`"store:%d"`, i)),
+			Set("spec.proxy.replicas", fmt.Sprint(i%3+1)), Set("spec.pd.labels", fmt.Sprintf("{l%d: x}", i)))
 	}
 	l.EditCluster(Set("spec.proxy.replicas", "2"), Unset("spec.pd.labels"))
 	l.CheckAtRest()
@@ -75,8 +76,16 @@ func TestEditDuringOperation(t *testing.T) {
 		first, then Edit
 		amid        func(*v1alpha1.CellCluster) bool
 	}{
-		{"an upgrade, more PDs and stores", All(Set("spec.pd.image", "pd:2"), Set("spec.store.image", "store:2")), All(Set("spec.pd.replicas", "5"), Set("spec.store.replicas", "5")), hasOperation("RollingUpdate")},
-		{"a scale-in of stores, out again", Set("spec.store.replicas", "3"), Set("spec.store.replicas", "4"), hasOperation("Scaling")},
+		{
+			name:  "an upgrade, more PDs and stores",
+			first: All(Set("spec.pd.image", "pd:2"), Set("spec.store.image", "store:2")),
+			then:  All(Set("spec.pd.replicas", "5"), Set("spec.store.replicas", "5")),
+			amid:  hasOperation("RollingUpdate"),
+		},
+		{
+			name: "a scale-in of stores, out again", first: Set("spec.store.replicas", "3"),
+			then: Set("spec.store.replicas", "4"), amid: hasOperation("Scaling"),
+		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -112,7 +121,9 @@ func TestPDAnswersNonsense(t *testing.T) {
 	pd.SetAllModes(pdsim.Garbage)
 	l.AwaitDegraded("PDUnknown", "PD's state is unknown")
 	l.EditCluster(Set("spec.store.image", "store:2"), Set("spec.store.replicas", "4"), Set("spec.proxy.replicas", "3"))
-	l.WaitUntil(func() bool { return len(l.PodUIDs()["proxy"]) == 3 }, func() string { return "there is one more proxy" })
+	l.WaitUntil(func() bool { return len(l.PodUIDs()["proxy"]) == 3 }, func() string {
+		return "there is one more proxy"
+	})
 	time.Sleep(time.Second) // gives the operator time to do something wrong
 	now := l.PodUIDs()
 	assert.Equal(t, pods["pd"], now["pd"])
@@ -128,7 +139,9 @@ func TestStuckClaim(t *testing.T) {
 	l := newReadyLab(t, ReplicatedCluster, Set("spec.store.replicas", "4"), Set("spec.enablePVReclaim", "true"))
 	l.setFinalizers("demo-store-3", `["example.com/kept"]`)
 	l.EditCluster(Set("spec.store.replicas", "3"))
-	l.WaitUntil(func() bool { return l.Claim("demo-store-3").DeletionTimestamp != nil }, func() string { return "the claim of the removed store is deleted" })
+	l.WaitUntil(func() bool { return l.Claim("demo-store-3").DeletionTimestamp != nil }, func() string {
+		return "the claim of the removed store is deleted"
+	})
 	l.AwaitReady()
 	l.EditCluster(Set("spec.store.replicas", "4"))
 	l.AwaitCluster("waits for the volume", func(c *v1alpha1.CellCluster) bool {
@@ -151,7 +164,8 @@ func TestStuckClaim(t *testing.T) {
 func (l *Lab) setFinalizers(pod, list string) {
 	l.T.Helper()
 	body := fmt.Appendf(nil, `[{"op":"add","path":"/metadata/finalizers","value":%s}]`, list)
-	_, err := l.Kube.CoreV1().PersistentVolumeClaims(l.Namespace).Patch(context.Background(), l.Claim(pod).Name, types.JSONPatchType, body, metav1.PatchOptions{})
+	_, err := l.Kube.CoreV1().PersistentVolumeClaims(l.Namespace).Patch(context.Background(),
+		l.Claim(pod).Name, types.JSONPatchType, body, metav1.PatchOptions{})
 	require.NoError(l.T, err)
 }
 
@@ -167,7 +181,9 @@ func TestStuckClaimOfReplacement(t *testing.T) {
 			l.AwaitCluster("waits for the claim", func(c *v1alpha1.CellCluster) bool {
 				return strings.Contains(c.Status.Message, "data-"+pod)
 			})
-			l.WaitUntil(func() bool { return l.Claim(pod).DeletionTimestamp != nil }, func() string { return "the claim is deleted" })
+			l.WaitUntil(func() bool { return l.Claim(pod).DeletionTimestamp != nil }, func() string {
+				return "the claim is deleted"
+			})
 			l.setFinalizers(pod, `[]`)
 			l.CheckAtRest()
 			assert.NotEqual(t, old, l.Claim(pod).UID)
@@ -192,12 +208,15 @@ func TestReclaim(t *testing.T) {
 // Somebody deletes the StatefulSet during a scale-in.
 func TestSetDeletedByHand(t *testing.T) {
 	t.Parallel()
-	for name, way := range map[string]metav1.DeletionPropagation{"with its pods": metav1.DeletePropagationBackground, "alone": metav1.DeletePropagationOrphan} {
+	for name, way := range map[string]metav1.DeletionPropagation{
+		"with its pods": metav1.DeletePropagationBackground, "alone": metav1.DeletePropagationOrphan,
+	} {
 		t.Run(name, func(t *testing.T) {
 			l := newReadyLab(t, ReplicatedCluster, Set("spec.store.replicas", "4"))
 			l.EditCluster(Set("spec.store.replicas", "3"))
 			l.AwaitCluster("is amid the scale-in", hasOperation("Scaling"))
-			require.NoError(t, l.Kube.AppsV1().StatefulSets(l.Namespace).Delete(context.Background(), "demo-store", metav1.DeleteOptions{PropagationPolicy: &way}))
+			require.NoError(t, l.Kube.AppsV1().StatefulSets(l.Namespace).Delete(context.Background(), "demo-store",
+				metav1.DeleteOptions{PropagationPolicy: &way}))
 			l.CheckAtRest()
 			assert.Len(t, l.GetCluster().Status.Store.Stores, 3)
 			assert.Len(t, l.GetCluster().Status.Store.TombstoneStores, 1)
@@ -227,14 +246,18 @@ func TestLabelsRemovedByHand(t *testing.T) {
 			body := fmt.Appendf(nil, `{"metadata":{"labels":{%q:null}}}`, test.label)
 			var err error
 			if test.kind == "pod" {
-				_, err = l.Kube.CoreV1().Pods(l.Namespace).Patch(context.Background(), test.name, types.MergePatchType, body, metav1.PatchOptions{})
+				_, err = l.Kube.CoreV1().Pods(l.Namespace).Patch(context.Background(), test.name,
+					types.MergePatchType, body, metav1.PatchOptions{})
 			} else {
-				_, err = l.Kube.CoreV1().PersistentVolumeClaims(l.Namespace).Patch(context.Background(), test.name, types.MergePatchType, body, metav1.PatchOptions{})
+				_, err = l.Kube.CoreV1().PersistentVolumeClaims(l.Namespace).Patch(context.Background(), test.name,
+					types.MergePatchType, body, metav1.PatchOptions{})
 			}
 			require.NoError(t, err)
-			l.WaitUntil(func() bool { return assert.ObjectsAreEqual(before, l.labelsOf(test.kind, test.name)) }, func() string {
-				return fmt.Sprintf("%s %s has its labels back: %v", test.kind, test.name, l.labelsOf(test.kind, test.name))
-			})
+			l.WaitUntil(func() bool { return assert.ObjectsAreEqual(before, l.labelsOf(test.kind, test.name)) },
+				func() string {
+					return fmt.Sprintf("%s %s has its labels back: %v", test.kind, test.name,
+						l.labelsOf(test.kind, test.name))
+				})
 			l.CheckAtRest()
 			assert.Equal(t, stores, l.GetCluster().Status.Store.Stores)
 		})
@@ -281,7 +304,8 @@ func TestPodWithoutClaim(t *testing.T) {
 	l.EditCluster(Set("spec.store.requests", "{cpu: 99}"))
 	l.AwaitDegraded("Unschedulable", "demo-store-0")
 	old := l.Claim("demo-store-0").UID
-	require.NoError(t, l.Kube.CoreV1().PersistentVolumeClaims(l.Namespace).Delete(context.Background(), "data-demo-store-0", metav1.DeleteOptions{}))
+	require.NoError(t, l.Kube.CoreV1().PersistentVolumeClaims(l.Namespace).Delete(context.Background(),
+		"data-demo-store-0", metav1.DeleteOptions{}))
 	l.WaitUntil(func() bool {
 		claim := l.Claim("demo-store-0")
 		return claim != nil && claim.UID != old && claim.Status.Phase != corev1.ClaimLost

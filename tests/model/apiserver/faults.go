@@ -194,13 +194,16 @@ func (t roundTripFunc) RoundTrip(r *http.Request) (*http.Response, error) { retu
 // errorResponse returns an error of the API server.
 func errorResponse(r *http.Request, q Request, code int) *http.Response {
 	reasons := map[int]metav1.StatusReason{
-		http.StatusConflict: metav1.StatusReasonConflict, http.StatusTooManyRequests: metav1.StatusReasonTooManyRequests,
+		http.StatusConflict:            metav1.StatusReasonConflict,
+		http.StatusTooManyRequests:     metav1.StatusReasonTooManyRequests,
 		http.StatusInternalServerError: metav1.StatusReasonInternalError, http.StatusGone: metav1.StatusReasonExpired,
 		http.StatusForbidden: metav1.StatusReasonForbidden, http.StatusGatewayTimeout: metav1.StatusReasonTimeout,
 	}
 	status := metav1.Status{
-		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Status"}, Status: metav1.StatusFailure, Code: int32(code), Reason: reasons[code],
-		Message: fmt.Sprintf("%s %s: %d (by the test)", q.Request, q.Name, code), Details: &metav1.StatusDetails{Kind: q.Resource, Name: q.Name},
+		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Status"}, Status: metav1.StatusFailure, Code: int32(code),
+		Reason:  reasons[code],
+		Message: fmt.Sprintf("%s %s: %d (by the test)", q.Request, q.Name, code),
+		Details: &metav1.StatusDetails{Kind: q.Resource, Name: q.Name},
 	}
 	body, _ := json.Marshal(status) // never fails for a Status
 	header := http.Header{"Content-Type": []string{"application/json"}}
@@ -208,7 +211,8 @@ func errorResponse(r *http.Request, q Request, code int) *http.Response {
 		header.Set("Retry-After", "1")
 	}
 	return &http.Response{
-		StatusCode: code, Status: fmt.Sprintf("%d %s", code, http.StatusText(code)), Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1,
-		Header: header, Body: io.NopCloser(bytes.NewReader(body)), ContentLength: int64(len(body)), Request: r,
+		StatusCode: code, Status: fmt.Sprintf("%d %s", code, http.StatusText(code)), Proto: "HTTP/1.1", ProtoMajor: 1,
+		ProtoMinor: 1,
+		Header:     header, Body: io.NopCloser(bytes.NewReader(body)), ContentLength: int64(len(body)), Request: r,
 	}
 }

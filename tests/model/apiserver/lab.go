@@ -80,7 +80,8 @@ func (p *Plane) NewLab(t testing.TB) *Lab {
 
 func (p *Plane) newLabInNamespace(t testing.TB, meta metav1.ObjectMeta) *Lab {
 	t.Helper()
-	ns, err := p.Kube.CoreV1().Namespaces().Create(context.Background(), &corev1.Namespace{ObjectMeta: meta}, metav1.CreateOptions{})
+	ns, err := p.Kube.CoreV1().Namespaces().Create(context.Background(), &corev1.Namespace{ObjectMeta: meta},
+		metav1.CreateOptions{})
 	require.NoError(t, err)
 	l := &Lab{Plane: p, T: t, Namespace: ns.Name, Name: "demo", Launcher: LauncherImage}
 	t.Cleanup(func() {

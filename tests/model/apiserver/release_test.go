@@ -57,7 +57,8 @@ func TestOperatorUpgrade(t *testing.T) {
 				assert.Equal(t, pods, l.PodUIDs(), "pods restarted, with launcher %s", launcher)
 				CheckSameState(t, state, l.State(), "objects changed, with launcher "+launcher)
 				for component, template := range r.templates {
-					assert.Equal(t, desired.RestartHash(template.Annotations), desired.RestartHash(l.podTemplate(component).Annotations), "%s", component)
+					assert.Equal(t, desired.RestartHash(template.Annotations),
+						desired.RestartHash(l.podTemplate(component).Annotations), "%s", component)
 				}
 			}
 		})
@@ -101,13 +102,15 @@ func (r *release) bringUp(t *testing.T, l *Lab) {
 	l.AwaitQuiet()
 	l.CrashOperator()
 	for _, component := range []naming.Component{naming.PD, naming.Store} {
-		set, err := l.Kube.AppsV1().StatefulSets(l.Namespace).Get(ctx, naming.Workload(l.Name, component), metav1.GetOptions{})
+		set, err := l.Kube.AppsV1().StatefulSets(l.Namespace).Get(ctx,
+			naming.Workload(l.Name, component), metav1.GetOptions{})
 		require.NoError(t, err)
 		set.Spec.Template = *r.templates[component]
 		_, err = l.Kube.AppsV1().StatefulSets(l.Namespace).Update(ctx, set, metav1.UpdateOptions{})
 		require.NoError(t, err)
 	}
-	d, err := l.Kube.AppsV1().Deployments(l.Namespace).Get(ctx, naming.Workload(l.Name, naming.Proxy), metav1.GetOptions{})
+	d, err := l.Kube.AppsV1().Deployments(l.Namespace).Get(ctx,
+		naming.Workload(l.Name, naming.Proxy), metav1.GetOptions{})
 	require.NoError(t, err)
 	d.Spec.Template = *r.templates[naming.Proxy]
 	_, err = l.Kube.AppsV1().Deployments(l.Namespace).Update(ctx, d, metav1.UpdateOptions{})
@@ -128,15 +131,21 @@ func (r *release) bringUp(t *testing.T, l *Lab) {
 func (r *release) createPrerequisites(t *testing.T, l *Lab) {
 	t.Helper()
 	ctx := context.Background()
-	for _, c := range []*v1alpha1.ComponentSpec{&r.cluster.Spec.PD.ComponentSpec, &r.cluster.Spec.Store.ComponentSpec, &r.cluster.Spec.Proxy.ComponentSpec} {
+	for _, c := range []*v1alpha1.ComponentSpec{
+		&r.cluster.Spec.PD.ComponentSpec, &r.cluster.Spec.Store.ComponentSpec, &r.cluster.Spec.Proxy.ComponentSpec,
+	} {
 		if c.PriorityClassName != "" {
-			_, err := l.Kube.SchedulingV1().PriorityClasses().Create(ctx, &schedulingv1.PriorityClass{ObjectMeta: metav1.ObjectMeta{Name: c.PriorityClassName}, Value: 7}, metav1.CreateOptions{})
+			_, err := l.Kube.SchedulingV1().PriorityClasses().Create(ctx,
+				&schedulingv1.PriorityClass{ObjectMeta: metav1.ObjectMeta{Name: c.PriorityClassName}, Value: 7},
+				metav1.CreateOptions{})
 			require.True(t, err == nil || apierrors.IsAlreadyExists(err), "%v", err)
 		}
 	}
 	for _, class := range []*string{r.cluster.Spec.PD.StorageClassName, r.cluster.Spec.Store.StorageClassName} {
 		if class != nil && *class != "" {
-			_, err := l.Kube.StorageV1().StorageClasses().Create(ctx, &storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: *class}, Provisioner: "example.com/played"}, metav1.CreateOptions{})
+			_, err := l.Kube.StorageV1().StorageClasses().Create(ctx, &storagev1.StorageClass{
+				ObjectMeta: metav1.ObjectMeta{Name: *class}, Provisioner: "example.com/played",
+			}, metav1.CreateOptions{})
 			require.True(t, err == nil || apierrors.IsAlreadyExists(err), "%v", err)
 		}
 	}
@@ -144,7 +153,9 @@ func (r *release) createPrerequisites(t *testing.T, l *Lab) {
 
 // annotateLocations writes the zone and rack of new stores to their pods, as the earlier operator did.
 func (l *Lab) annotateLocations(labels *v1alpha1.LocationLabels) {
-	list, err := l.Kube.CoreV1().Pods(l.Namespace).List(context.Background(), metav1.ListOptions{LabelSelector: l.Selector() + "," + naming.LabelComponent + "=store"})
+	list, err := l.Kube.CoreV1().Pods(l.Namespace).List(context.Background(), metav1.ListOptions{
+		LabelSelector: l.Selector() + "," + naming.LabelComponent + "=store",
+	})
 	require.NoError(l.T, err)
 	for i := range list.Items {
 		p := &list.Items[i]
@@ -154,18 +165,22 @@ func (l *Lab) annotateLocations(labels *v1alpha1.LocationLabels) {
 		node, err := l.Kube.CoreV1().Nodes().Get(context.Background(), p.Spec.NodeName, metav1.GetOptions{})
 		require.NoError(l.T, err)
 		at := observed.LocationOf(labels, node.Name, node)
-		body := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q,%q:%q}}}`, naming.AnnotationZone, at.Zone, naming.AnnotationRack, at.Rack)
-		_, err = l.Kube.CoreV1().Pods(l.Namespace).Patch(context.Background(), p.Name, types.MergePatchType, body, metav1.PatchOptions{})
+		body := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q,%q:%q}}}`, naming.AnnotationZone, at.Zone,
+			naming.AnnotationRack, at.Rack)
+		_, err = l.Kube.CoreV1().Pods(l.Namespace).Patch(context.Background(), p.Name, types.MergePatchType, body,
+			metav1.PatchOptions{})
 		require.True(l.T, err == nil || apierrors.IsNotFound(err), "%v", err)
 	}
 }
 
 // areProxiesRolledOut reports whether all proxies come from the Deployment's current template.
 func (l *Lab) areProxiesRolledOut() bool {
-	d, err := l.Kube.AppsV1().Deployments(l.Namespace).Get(context.Background(), naming.Workload(l.Name, naming.Proxy), metav1.GetOptions{})
+	d, err := l.Kube.AppsV1().Deployments(l.Namespace).Get(context.Background(),
+		naming.Workload(l.Name, naming.Proxy), metav1.GetOptions{})
 	require.NoError(l.T, err)
 	s := d.Status
-	return s.ObservedGeneration == d.Generation && s.UpdatedReplicas == *d.Spec.Replicas && s.ReadyReplicas == *d.Spec.Replicas &&
+	return s.ObservedGeneration == d.Generation && s.UpdatedReplicas == *d.Spec.Replicas &&
+		s.ReadyReplicas == *d.Spec.Replicas &&
 		s.Replicas == *d.Spec.Replicas && len(l.PodUIDs()[string(naming.Proxy)]) == int(*d.Spec.Replicas)
 }
 

@@ -44,7 +44,9 @@ func (l *Lab) State() State {
 	l.T.Helper()
 	out := State{}
 	for kind, resource := range ownedKinds {
-		list, err := l.Dynamic.Resource(resource).Namespace(l.Namespace).List(context.Background(), metav1.ListOptions{LabelSelector: l.Selector()})
+		list, err := l.Dynamic.Resource(resource).Namespace(l.Namespace).List(context.Background(), metav1.ListOptions{
+			LabelSelector: l.Selector(),
+		})
 		require.NoError(l.T, err)
 		for i := range list.Items {
 			out[kind+"/"+list.Items[i].GetName()] = l.comparableFields(&list.Items[i])
@@ -69,7 +71,8 @@ func (l *Lab) comparableFields(o *unstructured.Unstructured) map[string]any {
 	}
 	for _, fields := range [][]string{
 		{"spec", "clusterIP"}, {"spec", "clusterIPs"}, {"spec", "healthCheckNodePort"},
-		{"spec", "template", "metadata", "annotations", naming.AnnotationRestartHash}, // the hash depends on the namespace
+		// The hash depends on the namespace.
+		{"spec", "template", "metadata", "annotations", naming.AnnotationRestartHash},
 	} {
 		unstructured.RemoveNestedField(o.Object, fields...)
 	}

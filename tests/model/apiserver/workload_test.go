@@ -30,27 +30,49 @@ type workload struct {
 
 var workloads = []workload{
 	{name: "create", edits: []Edit{nil}},
-	{name: "upgrade of all", manifest: ReplicatedCluster, edits: []Edit{All(Set("spec.pd.image", "pd:2"), Set("spec.store.image", "store:2"), Set("spec.proxy.image", "proxy:2"))}},
+	{
+		name: "upgrade of all", manifest: ReplicatedCluster,
+		edits: []Edit{
+			All(Set("spec.pd.image", "pd:2"), Set("spec.store.image", "store:2"), Set("spec.proxy.image", "proxy:2")),
+		},
+	},
 	{name: "PD 1 to 3", manifest: MinimalCluster, edits: []Edit{Set("spec.pd.replicas", "3")}},
-	{name: "PD 3 to 5 to 3", manifest: ReplicatedCluster, edits: []Edit{Set("spec.pd.replicas", "5"), Set("spec.pd.replicas", "3")}},
+	{
+		name: "PD 3 to 5 to 3", manifest: ReplicatedCluster,
+		edits: []Edit{Set("spec.pd.replicas", "5"), Set("spec.pd.replicas", "3")},
+	},
 	{name: "stores 3 to 4", manifest: ReplicatedCluster, edits: []Edit{Set("spec.store.replicas", "4")}},
-	{name: "stores 2 to 1", manifest: MinimalCluster, edits: []Edit{Set("spec.store.replicas", "2"), Set("spec.store.replicas", "1")}},
+	{
+		name: "stores 2 to 1", manifest: MinimalCluster,
+		edits: []Edit{Set("spec.store.replicas", "2"), Set("spec.store.replicas", "1")},
+	},
 	{name: "volumes grow", manifest: MinimalCluster, edits: []Edit{
 		All(Set("spec.pd.requests", "{storage: 2Gi}"), Set("spec.store.requests", "{storage: 20Gi}")),
 	}},
-	{name: "autoscaling on and off", manifest: MinimalCluster, edits: []Edit{Set("spec.proxy.autoscaling", "{minReplicas: 2, maxReplicas: 3}"), Unset("spec.proxy.autoscaling")}},
-	{name: "a bad image and its repair", manifest: ReplicatedCluster, edits: []Edit{Set("spec.store.image", "missing/store:2"), Set("spec.store.image", "store:3")},
+	{
+		name: "autoscaling on and off", manifest: MinimalCluster,
+		edits: []Edit{
+			Set("spec.proxy.autoscaling", "{minReplicas: 2, maxReplicas: 3}"), Unset("spec.proxy.autoscaling"),
+		},
+	},
+	{
+		name: "a bad image and its repair", manifest: ReplicatedCluster,
+		edits: []Edit{Set("spec.store.image", "missing/store:2"), Set("spec.store.image", "store:3")},
 		wait: func(l *Lab) {
 			if l.GetCluster().Spec.Store.Image == "missing/store:2" {
 				l.AwaitDegraded("PodFailing", "ImagePullBackOff")
 			}
-		}},
-	{name: "pause and unpause", manifest: MinimalCluster, edits: []Edit{All(Set("spec.paused", "true"), Set("spec.pd.image", "pd:2")), Set("spec.paused", "false")},
+		},
+	},
+	{
+		name: "pause and unpause", manifest: MinimalCluster,
+		edits: []Edit{All(Set("spec.paused", "true"), Set("spec.pd.image", "pd:2")), Set("spec.paused", "false")},
 		wait: func(l *Lab) {
 			if l.GetCluster().Spec.Paused {
 				time.Sleep(300 * time.Millisecond) // nothing happens that could be waited for
 			}
-		}},
+		},
+	},
 	newReplacement("a store is replaced on request", "demo-store-1", (*Lab).RequestReplacement),
 	newReplacement("a PD is replaced on request", "demo-pd-1", (*Lab).RequestReplacement),
 	newReplacement("a store loses its data", "demo-store-1", (*Lab).WipeVolume),

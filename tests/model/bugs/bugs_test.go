@@ -70,11 +70,13 @@ func requireCaught(t *testing.T, b Bug) {
 	if b.Unit != "" {
 		in, dir = repositoryRoot(t), b.Unit
 	}
-	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-overlay="+overlay, "-o", program, "./"+dir)
+	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-overlay="+overlay, "-o",
+		program, "./"+dir)
 	build.Dir = in
 	out, err := build.CombinedOutput()
 	require.NoError(t, err, "the bug does not compile:\n%s", out)
-	run := exec.CommandContext(t.Context(), program, "-test.run", "^"+strings.ReplaceAll(b.Caught, "/", "$/^")+"", "-test.timeout", "10m", "-test.failfast")
+	run := exec.CommandContext(t.Context(), program, "-test.run", "^"+strings.ReplaceAll(b.Caught, "/", "$/^")+"",
+		"-test.timeout", "10m", "-test.failfast")
 	run.Dir = filepath.Join(in, dir)
 	run.Env = append(os.Environ(), "CELL_MODEL=all", "CELL_MODEL_ONLY="+b.Only)
 	out, err = run.CombinedOutput()
@@ -87,7 +89,8 @@ func requireCaught(t *testing.T, b Bug) {
 func failureLine(out string) string {
 	for line := range strings.Lines(out) {
 		line = strings.TrimSpace(line)
-		if strings.HasPrefix(line, "second ") || strings.Contains(line, "undisturbed") || strings.Contains(line, "does not finish") || strings.Contains(line, "written") {
+		if strings.HasPrefix(line, "second ") || strings.Contains(line, "undisturbed") ||
+			strings.Contains(line, "does not finish") || strings.Contains(line, "written") {
 			return line
 		}
 	}

@@ -20,10 +20,11 @@ var Found = []Bug{
 		Caught: "TestRestartedBehind/pd-3-to-5",
 	},
 	{
-		Name:   "an operator that wakes up late sets the number of members back",
-		File:   "pkg/control/writer.go",
-		Old:    "		if w.checkVersion {\n			meta[\"resourceVersion\"] = live.GetResourceVersion()",
-		New:    "		if w.checkVersion && hash == \"\" {\n			meta[\"resourceVersion\"] = live.GetResourceVersion()",
+		Name: "an operator that wakes up late sets the number of members back",
+		File: "pkg/control/writer.go",
+		Old:  "		if w.checkVersion {\n			meta[\"resourceVersion\"] = live.GetResourceVersion()",
+		New: "		if w.checkVersion && hash == \"\" {\n" +
+			"			meta[\"resourceVersion\"] = live.GetResourceVersion()",
 		Caught: "TestTwoOperators/store-5-to-3", Only: "comes",
 	},
 	{
@@ -41,11 +42,12 @@ var Found = []Bug{
 		Caught: "TestInconclusive", Unit: "pkg/pdapi/pdstate",
 	},
 	{
-		Name:   "a claim that is set aside is marked for a replacement too",
-		File:   "pkg/observed/member.go",
-		Old:    "	if m.Claim == nil || m.IsRetired() {\n		return 0",
-		New:    "	if m.Claim == nil {\n		return 0",
-		Caught: "TestDecideRemoval", Unit: "pkg/manager/member/store", // the model never marks a claim that was set aside in the meantime
+		Name: "a claim that is set aside is marked for a replacement too",
+		File: "pkg/observed/member.go",
+		Old:  "	if m.Claim == nil || m.IsRetired() {\n		return 0",
+		New:  "	if m.Claim == nil {\n		return 0",
+		// The model never marks a claim that was set aside in the meantime.
+		Caught: "TestDecideRemoval", Unit: "pkg/manager/member/store",
 	},
 	{
 		Name:   "a store starts again on a volume that is being deleted",
@@ -55,18 +57,20 @@ var Found = []Bug{
 		Caught: "TestClaimAndPodDeletedTogether", Unit: "pkg/manager/member/store",
 	},
 	{
-		Name:   "a store that has started on a volume that is being deleted is stopped at once",
-		File:   "pkg/manager/member/store/replacement.go",
-		Old:    "		case m.ClaimTerminating() && m.Store != nil:",
-		New:    "		case m.ClaimTerminating() && m.Store != nil && false:",
-		Caught: "TestDecideFailover", Unit: "pkg/manager/member/store", // the model finds it in 2 of 104 crashes of a workload, at varying writes
+		Name: "a store that has started on a volume that is being deleted is stopped at once",
+		File: "pkg/manager/member/store/replacement.go",
+		Old:  "		case m.ClaimTerminating() && m.Store != nil:",
+		New:  "		case m.ClaimTerminating() && m.Store != nil && false:",
+		// The model finds it in 2 of 104 crashes of a workload, at varying writes.
+		Caught: "TestDecideFailover", Unit: "pkg/manager/member/store",
 	},
 	{
-		Name:   "a PD whose disk was lost before a new spec is never replaced",
-		File:   "pkg/manager/member/pd/replacement.go",
-		Old:    "	if started.IsZero() || c.Now.Sub(started) <=",
-		New:    "	if !started.IsZero() || c.Now.Sub(started) <=",
-		Caught: "TestDecideReplacement", Unit: "pkg/manager/member/pd", // the model finds it with some seeds of TestChangesOfMind
+		Name: "a PD whose disk was lost before a new spec is never replaced",
+		File: "pkg/manager/member/pd/replacement.go",
+		Old:  "	if started.IsZero() || c.Now.Sub(started) <=",
+		New:  "	if !started.IsZero() || c.Now.Sub(started) <=",
+		// The model finds it with some seeds of TestChangesOfMind.
+		Caught: "TestDecideReplacement", Unit: "pkg/manager/member/pd",
 	},
 	{
 		Name:   "a quorum that is lost amid the removal of a PD is lost for ever",
@@ -195,10 +199,11 @@ var Found = []Bug{
 		Caught: "TestPlanArguments", Unit: "pkg/desired",
 	},
 	{
-		Name:   "a kubelet's probes fill a store with connections",
-		File:   "cmd/launcher/hooks.go",
-		Old:    "	open, err := sockets.Listens(env.procNet, port)\n",
-		New:    "	_, err = sockets.Listens(env.procNet, port)\n	open := probe.TCP(context.Background(), address) == nil\n",
+		Name: "a kubelet's probes fill a store with connections",
+		File: "cmd/launcher/hooks.go",
+		Old:  "	open, err := sockets.Listens(env.procNet, port)\n",
+		New: "	_, err = sockets.Listens(env.procNet, port)\n	open := probe.TCP(context.Background(), " +
+			"address) == nil\n",
 		Caught: "TestProbe", Unit: "cmd/launcher",
 	},
 	{

@@ -17,15 +17,18 @@ var Planted = []Bug{
 		Name: "a deletion names no UID",
 		File: "pkg/control/writer.go",
 		Old:  "Preconditions: &metav1.Preconditions{UID: &uid, ResourceVersion: &version},",
-		New:  "Preconditions: &metav1.Preconditions{UID: map[bool]*types.UID{false: &uid}[true], ResourceVersion: &version},",
+		New: "Preconditions: &metav1.Preconditions{UID: map[bool]*types.UID{false: &uid}[true], ResourceVersion: " +
+			"&version},",
 		// It deletes a pod.
 		Caught: "TestUndisturbed/upgrade-pd",
 	},
 	{
-		Name:   "a deletion is tried again over a conflict",
-		File:   "pkg/control/writer.go",
-		Old:    "	if err != nil && !apierrors.IsNotFound(err) {\n		return fmt.Errorf(\"delete %s %s: %w\"",
-		New:    "	if apierrors.IsConflict(err) {\n		err = w.client(seen.GetNamespace()).Delete(ctx, seen.GetName(), metav1.DeleteOptions{})\n	}\n	if err != nil && !apierrors.IsNotFound(err) {\n		return fmt.Errorf(\"delete %s %s: %w\"",
+		Name: "a deletion is tried again over a conflict",
+		File: "pkg/control/writer.go",
+		Old:  "	if err != nil && !apierrors.IsNotFound(err) {\n		return fmt.Errorf(\"delete %s %s: %w\"",
+		New: "	if apierrors.IsConflict(err) {\n		err = w.client(seen.GetNamespace()).Delete(ctx, " +
+			"seen.GetName(), metav1.DeleteOptions{})\n	}\n	if err != nil && !apierrors.IsNotFound(err) {\n" +
+			"		return fmt.Errorf(\"delete %s %s: %w\"",
 		Caught: "TestAnswers/autoscaling-on-and-off", Only: "conflict",
 	},
 	{
@@ -43,16 +46,18 @@ var Planted = []Bug{
 		Caught: "TestUndisturbed/store-5-to-3",
 	},
 	{
-		Name:   "a store counts as drained at once",
-		File:   "pkg/manager/member/store/drain_confirmation.go",
-		Old:    "	if len(m.ListedCells) > 0 || store.CellCount > 0 || store.LeaderCount > 0 || s.Freshness(store) != pdstate.Fresh {\n		return false\n	}",
+		Name: "a store counts as drained at once",
+		File: "pkg/manager/member/store/drain_confirmation.go",
+		Old: "	if len(m.ListedCells) > 0 || store.CellCount > 0 || store.LeaderCount > 0 || s.Freshness(store) != " +
+			"pdstate.Fresh {\n		return false\n	}",
 		New:    "	if s != nil && store != nil {\n		return true\n	}",
 		Caught: "TestUndisturbed/store-5-to-3",
 	},
 	{
-		Name:   "a lost store becomes a tombstone while cells have replicas on it",
-		File:   "pkg/manager/member/store/checks.go",
-		Old:    "	if len(m.ListedCells) > 0 || s.CellsAt.IsZero() || len(s.Cells) == 0 || m.NotReportingFor == 0 {\n		return false\n	}",
+		Name: "a lost store becomes a tombstone while cells have replicas on it",
+		File: "pkg/manager/member/store/checks.go",
+		Old: "	if len(m.ListedCells) > 0 || s.CellsAt.IsZero() || len(s.Cells) == 0 || m.NotReportingFor == 0 {\n" +
+			"		return false\n	}",
 		New:    "	if m.NotReportingFor > 0 {\n		return true\n	}",
 		Caught: "TestUndisturbed/wiped-store",
 	},
@@ -64,19 +69,21 @@ var Planted = []Bug{
 		Caught: "TestCrashAtEachWrite/pd-5-to-3-volumes-go",
 	},
 	{
-		Name:   "the volume of a removed store is not set aside",
-		File:   "pkg/manager/claim_marks.go",
-		Old:    "	if m.Claim == nil || m.IsRetired() {\n		return nil\n	}\n	return annotateClaim",
-		New:    "	if m.Claim == nil || m.IsRetired() || id < 1<<20 {\n		return nil\n	}\n	return annotateClaim",
+		Name: "the volume of a removed store is not set aside",
+		File: "pkg/manager/claim_marks.go",
+		Old:  "	if m.Claim == nil || m.IsRetired() {\n		return nil\n	}\n	return annotateClaim",
+		New: "	if m.Claim == nil || m.IsRetired() || id < 1<<20 {\n		return nil\n	}\n" +
+			"	return annotateClaim",
 		Caught: "TestUndisturbed/store-5-to-3",
 	},
 
 	// PD's membership.
 	{
-		Name:   "a PD is removed from the membership before its process has ended",
-		File:   "pkg/manager/member/pd/change.go",
-		Old:    "	case removePod:\n",
-		New:    "	case removePod:\n		if m.PD != nil {\n			return t.PD.RemoveMember(ctx, m.PD.ID)\n		}\n",
+		Name: "a PD is removed from the membership before its process has ended",
+		File: "pkg/manager/member/pd/change.go",
+		Old:  "	case removePod:\n",
+		New: "	case removePod:\n		if m.PD != nil {\n			return t.PD.RemoveMember(ctx, " +
+			"m.PD.ID)\n		}\n",
 		Caught: "TestUndisturbed/pd-5-to-3",
 	},
 	{
@@ -117,9 +124,10 @@ var Planted = []Bug{
 
 	// One disruption at a time.
 	{
-		Name:   "PDs are upgraded whatever their health",
-		File:   "pkg/observed/health.go",
-		Old:    "		if !IsPodReady(m.Pod) && !starved {\n			return fmt.Sprintf(\"pod %s is not ready\", m.Name)",
+		Name: "PDs are upgraded whatever their health",
+		File: "pkg/observed/health.go",
+		Old: "		if !IsPodReady(m.Pod) && !starved {\n" +
+			"			return fmt.Sprintf(\"pod %s is not ready\", m.Name)",
 		New:    "		if m.Pod == nil && starved {\n			return fmt.Sprintf(\"pod %s is not ready\", m.Name)",
 		Caught: "TestUndisturbed/upgrade-pd",
 	},
@@ -138,16 +146,21 @@ var Planted = []Bug{
 		Caught: "TestLeaderReturnsBeforeRestart", Unit: "pkg/manager/member/store",
 	},
 	{
-		Name:   "a store on a cordoned node is let go with leaders on it",
-		File:   "pkg/manager/member/store/node_drain.go",
-		Old:    "	if t.CheckConditions() != nil {\n		t.RetryAfter(leaderPollInterval)\n		return nil\n	}\n	pod := t.Member.Pod\n	if observed.IsPodReady(pod) { // PD gives no leaders to a store that is not ready\n		if ok, err := blockTransfersAndRecheck(ctx, t, leaving...); err != nil || !ok {\n			t.RetryAfter(slotRetryInterval)\n			return err\n		}\n	}\n",
+		Name: "a store on a cordoned node is let go with leaders on it",
+		File: "pkg/manager/member/store/node_drain.go",
+		Old: "	if t.CheckConditions() != nil {\n		t.RetryAfter(leaderPollInterval)\n		return nil\n" +
+			"	}\n	pod := t.Member.Pod\n" +
+			"	if observed.IsPodReady(pod) { // PD gives no leaders to a store that is not ready\n" +
+			"		if ok, err := blockTransfersAndRecheck(ctx, t, leaving...); err != nil || !ok {\n" +
+			"			t.RetryAfter(slotRetryInterval)\n			return err\n		}\n	}\n",
 		New:    "	pod := t.Member.Pod\n",
 		Caught: "TestUndisturbed/drain-a-node",
 	},
 	{
-		Name:   "a store that may be evicted is in two disruption budgets",
-		File:   "pkg/desired/budgets.go",
-		Old:    "	shut.Spec.Selector.MatchExpressions = []metav1.LabelSelectorRequirement{{Key: naming.LabelEvictable, Operator: metav1.LabelSelectorOpDoesNotExist}}\n",
+		Name: "a store that may be evicted is in two disruption budgets",
+		File: "pkg/desired/budgets.go",
+		Old: "	shut.Spec.Selector.MatchExpressions = []metav1.LabelSelectorRequirement{{Key: " +
+			"naming.LabelEvictable, Operator: metav1.LabelSelectorOpDoesNotExist}}\n",
 		New:    "",
 		Caught: "TestUndisturbed/drain-a-node",
 	},
@@ -166,17 +179,20 @@ var Planted = []Bug{
 		Caught: "TestCrashAtEachWrite/wiped-store",
 	},
 	{
-		Name:   "several stores are removed at once",
-		File:   "pkg/manager/member/store/departure.go",
-		Old:    "	want, err := desired.StoreStatefulSet(t.Cluster.Object, replicas, t.Cluster.LauncherImage)",
-		New:    "	want, err := desired.StoreStatefulSet(t.Cluster.Object, min(replicas, t.Cluster.Object.Spec.Store.Replicas), t.Cluster.LauncherImage)",
+		Name: "several stores are removed at once",
+		File: "pkg/manager/member/store/departure.go",
+		Old:  "	want, err := desired.StoreStatefulSet(t.Cluster.Object, replicas, t.Cluster.LauncherImage)",
+		New: "	want, err := desired.StoreStatefulSet(t.Cluster.Object, min(replicas, " +
+			"t.Cluster.Object.Spec.Store.Replicas), t.Cluster.LauncherImage)",
 		Caught: "TestUndisturbed/store-5-to-3",
 	},
 	{
-		Name:   "all stores start at once on an empty cluster",
-		File:   "pkg/manager/member/store/replicas.go",
-		Old:    "		return max(have, 1), manager.Cause{Reason: v1alpha1.ReasonWaitingForBootstrap, Message: \"waiting for the first store to create the first cells\"}",
-		New:    "		return max(have, want), manager.Cause{Reason: v1alpha1.ReasonWaitingForBootstrap, Message: \"waiting for the first store to create the first cells\"}",
+		Name: "all stores start at once on an empty cluster",
+		File: "pkg/manager/member/store/replicas.go",
+		Old: "		return max(have, 1), manager.Cause{Reason: v1alpha1.ReasonWaitingForBootstrap, Message: " +
+			"\"waiting for the first store to create the first cells\"}",
+		New: "		return max(have, want), manager.Cause{Reason: v1alpha1.ReasonWaitingForBootstrap, Message: " +
+			"\"waiting for the first store to create the first cells\"}",
 		Caught: "TestUndisturbed/create",
 	},
 	{
@@ -217,9 +233,10 @@ var Planted = []Bug{
 		Caught: "TestUndisturbed/create",
 	},
 	{
-		Name:   "one look buries a store",
-		File:   "pkg/manager/member/store/departure.go",
-		Old:    "!x.observations.confirmed(t.Cluster.Object.UID, m.Store, t.Cluster.PDState, t.CheckConditions() == nil, heartbeat)",
+		Name: "one look buries a store",
+		File: "pkg/manager/member/store/departure.go",
+		Old: "!x.observations.confirmed(t.Cluster.Object.UID, m.Store, t.Cluster.PDState, " +
+			"t.CheckConditions() == nil, heartbeat)",
 		New:    "t.CheckConditions() != nil",
 		Caught: "TestTombstoneNeedsTwoObservations", Unit: "pkg/manager/member/store",
 	},

@@ -179,7 +179,9 @@ func TestBadValues(t *testing.T) {
 		for _, path := range f.paths() {
 			o := apiserver.ParseManifest(t, apiserver.MinimalCluster)
 			apiserver.Set(path, f.bad)(t, o)
-			_, err := l.Clusters().Create(context.Background(), o, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+			_, err := l.Clusters().Create(context.Background(), o, metav1.CreateOptions{
+				DryRun: []string{metav1.DryRunAll},
+			})
 			checkRefused(t, err, path)
 			assert.ErrorContains(t, err, f.refusal, path)
 			tried++

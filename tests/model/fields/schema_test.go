@@ -44,7 +44,8 @@ func specLeaves(t *testing.T) []leaf {
 	require.NoError(t, err)
 	versions, _, err := unstructured.NestedSlice(definition.Object, "spec", "versions")
 	require.NoError(t, err)
-	schema, _, err := unstructured.NestedMap(versions[0].(map[string]any), "schema", "openAPIV3Schema", "properties", "spec")
+	schema, _, err := unstructured.NestedMap(versions[0].(map[string]any), "schema", "openAPIV3Schema",
+		"properties", "spec")
 	require.NoError(t, err)
 	var out []leaf
 	appendLeaves("spec", schema, &out)
@@ -124,7 +125,8 @@ func TestTableIsComplete(t *testing.T) {
 			continue
 		}
 		at := f.pathIn(componentOf(l.path))
-		tried := slices.Concat(leavesOfValue(at, apiserver.ParseYAML(t, f.a), isLeaf), leavesOfValue(at, apiserver.ParseYAML(t, f.b), isLeaf))
+		tried := slices.Concat(leavesOfValue(at, apiserver.ParseYAML(t, f.a), isLeaf),
+			leavesOfValue(at, apiserver.ParseYAML(t, f.b), isLeaf))
 		assert.Contains(t, tried, l.path, "%s has no value in the table", l.path)
 	}
 	for _, f := range table {

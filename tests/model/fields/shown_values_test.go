@@ -130,7 +130,8 @@ func startPlanOf(t *testing.T, s apiserver.State, set string) startplan.Plan {
 	env, _ := valueAtPath(map[string]any(s[set]), "spec.template.spec.containers[0].env").([]any)
 	for _, e := range env {
 		if e := e.(map[string]any); e["name"] == startplan.PlanVariable {
-			p, err := startplan.Decode([]byte(strings.NewReplacer("$$$$", "$$", "$$(", "$(").Replace(e["value"].(string))))
+			p, err := startplan.Decode([]byte(strings.NewReplacer("$$$$", "$$", "$$(",
+				"$(").Replace(e["value"].(string))))
 			require.NoError(t, err)
 			return p
 		}

@@ -33,8 +33,11 @@ func TestFixedFields(t *testing.T) {
 		}
 		l.CreateCluster(apiserver.MinimalCluster, set)
 		c := l.AwaitReady()
-		for component, class := range map[string]string{"pd": *c.Spec.PD.StorageClassName, "store": *c.Spec.Store.StorageClassName} {
-			claim, err := l.Kube.CoreV1().PersistentVolumeClaims(l.Namespace).Get(context.Background(), "data-demo-"+component+"-0", metav1.GetOptions{})
+		for component, class := range map[string]string{
+			"pd": *c.Spec.PD.StorageClassName, "store": *c.Spec.Store.StorageClassName,
+		} {
+			claim, err := l.Kube.CoreV1().PersistentVolumeClaims(l.Namespace).Get(context.Background(),
+				"data-demo-"+component+"-0", metav1.GetOptions{})
 			require.NoError(t, err)
 			assert.Equal(t, class, *claim.Spec.StorageClassName)
 		}
@@ -51,7 +54,8 @@ func TestVolumeFields(t *testing.T) {
 	t.Parallel()
 	l := plane.NewLab(t)
 	l.StartOperator(nil)
-	l.CreateCluster(apiserver.MinimalCluster, apiserver.Set("spec.pd.storageClassName", apiserver.Growing), apiserver.Set("spec.store.storageClassName", apiserver.Fixed),
+	l.CreateCluster(apiserver.MinimalCluster, apiserver.Set("spec.pd.storageClassName", apiserver.Growing),
+		apiserver.Set("spec.store.storageClassName", apiserver.Fixed),
 		apiserver.Set("spec.pd.requests", "{storage: 2Gi}"), apiserver.Set("spec.store.requests", "{storage: 3Gi}"))
 	l.AwaitReady()
 	size := func(component string) string {
@@ -65,13 +69,16 @@ func TestVolumeFields(t *testing.T) {
 	l.EditCluster(apiserver.Set("spec.pd.requests.storage", "5Gi"))
 	l.AwaitReady()
 	assert.Equal(t, "5Gi", size("pd"))
-	assert.Equal(t, "5Gi", shownValue(t, l.State(), "StatefulSet/demo-pd:spec.volumeClaimTemplates[0].spec.resources.requests.storage", ""))
+	assert.Equal(t, "5Gi", shownValue(t, l.State(),
+		"StatefulSet/demo-pd:spec.volumeClaimTemplates[0].spec.resources.requests.storage", ""))
 	for _, path := range []string{"spec.pd.requests", "spec.store.requests"} {
-		assert.ErrorContains(t, l.TryEditCluster(apiserver.Set(path+".storage", "1Gi")), "set it to the size of the volumes or more")
+		assert.ErrorContains(t, l.TryEditCluster(apiserver.Set(path+".storage", "1Gi")),
+			"set it to the size of the volumes or more")
 		assert.ErrorContains(t, l.TryEditCluster(apiserver.Unset(path)), "set it to the size of the volumes or more")
 	}
 	l.EditCluster(apiserver.Set("spec.store.requests.storage", "9Gi"))
-	l.AwaitDegraded("InvalidSpec", "StorageClass "+apiserver.Fixed+" of volume claim data-demo-store-0 does not allow expansion")
+	l.AwaitDegraded("InvalidSpec",
+		"StorageClass "+apiserver.Fixed+" of volume claim data-demo-store-0 does not allow expansion")
 	assert.Equal(t, "3Gi", size("store"))
 
 	owners := func() int {
@@ -82,9 +89,11 @@ func TestVolumeFields(t *testing.T) {
 		policy, whenDeleted string
 		owners              int
 	}{{"Delete", "Delete", 2}, {"Retain", "Retain", 0}} {
-		l.EditCluster(apiserver.Set("spec.pvReclaimPolicy", x.policy), apiserver.Set("spec.persistentVolumeClaimRetentionPolicy", "{whenDeleted: "+x.whenDeleted+"}"))
+		l.EditCluster(apiserver.Set("spec.pvReclaimPolicy", x.policy),
+			apiserver.Set("spec.persistentVolumeClaimRetentionPolicy", "{whenDeleted: "+x.whenDeleted+"}"))
 		l.WaitUntil(func() bool {
-			return owners() == x.owners && string(l.Volume("demo-pd-0").Spec.PersistentVolumeReclaimPolicy) == x.policy &&
+			return owners() == x.owners &&
+				string(l.Volume("demo-pd-0").Spec.PersistentVolumeReclaimPolicy) == x.policy &&
 				string(l.Volume("demo-store-0").Spec.PersistentVolumeReclaimPolicy) == x.policy
 		}, func() string { return "claims are owned and volumes reclaimed as the spec says" })
 	}
@@ -97,12 +106,14 @@ func TestPreferredNodes(t *testing.T) {
 	l.StartOperator(nil)
 	prefer, demand, drop := apiserver.All(), apiserver.All(), apiserver.All()
 	for _, c := range components {
-		prefer = apiserver.All(prefer, apiserver.Set("spec."+c+".nodeSelector", "{disk: ssd}"), apiserver.Set("spec."+c+".nodeSelectorRequired", "false"))
+		prefer = apiserver.All(prefer, apiserver.Set("spec."+c+".nodeSelector", "{disk: ssd}"),
+			apiserver.Set("spec."+c+".nodeSelectorRequired", "false"))
 		demand = apiserver.All(demand, apiserver.Set("spec."+c+".nodeSelectorRequired", "true"))
 		drop = apiserver.All(drop, apiserver.Unset("spec."+c+".nodeSelectorRequired"))
 	}
 	term := apiserver.ParseYAML(t, "[{matchExpressions: [{key: disk, operator: In, values: [ssd]}]}]")
-	preferred := apiserver.ParseYAML(t, "[{preference: {matchExpressions: [{key: disk, operator: In, values: [ssd]}]}, weight: 100}]")
+	preferred := apiserver.ParseYAML(t,
+		"[{preference: {matchExpressions: [{key: disk, operator: In, values: [ssd]}]}, weight: 100}]")
 	is := func(want any, at string) {
 		t.Helper()
 		l.AwaitReady()
@@ -145,7 +156,9 @@ func TestLocationLabels(t *testing.T) {
 		{"{zone: no.such/label, rack: kubernetes.io/hostname}", "default node-1"},
 	} {
 		l.EditCluster(apiserver.Set("spec.store.locationLabels", x.labels))
-		l.WaitUntil(func() bool { return node() == x.location }, func() string { return "the store is at " + x.location + ", not at " + node() })
+		l.WaitUntil(func() bool { return node() == x.location }, func() string {
+			return "the store is at " + x.location + ", not at " + node()
+		})
 		l.AwaitReady()
 	}
 }
@@ -178,20 +191,67 @@ func TestLauncherImage(t *testing.T) {
 func TestGoodHealsBad(t *testing.T) {
 	t.Parallel()
 	tests := []struct{ name, path, bad, good, reason, words string }{
-		{"PD's image", "spec.pd.image", "missing/pd", "pd:2", "PodFailing", "ImagePullBackOff"},
-		{"a PD's program", "spec.pd.image", "crashing/pd", "pd:2", "PodFailing", "CrashLoopBackOff"},
-		{"a store's program", "spec.store.image", "crashing/store", "store:2", "PodFailing", "CrashLoopBackOff"},
-		{"a proxy's image", "spec.proxy.image", "crashing/proxy", "proxy:2", "PodFailing", "CrashLoopBackOff"},
-		{"a store's resources", "spec.store.requests", "{cpu: 99}", "{cpu: 1}", "Unschedulable", "Insufficient cpu"},
-		{"a label that is none", "spec.store.labels", `{"not a label": x}`, "{a: b}", "WriteFailed", "not a label"},
-		{"a value of a label", "spec.proxy.labels", `{a: "not a value"}`, "{a: b}", "WriteFailed", "not a value"},
-		{"an annotation that is none", "spec.pd.annotations", `{"not a key": x}`, "{a: b}", "WriteFailed", "not a key"},
-		{"a variable that is none", "spec.pd.env", "[{name: A, value: a, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]", "[{name: A, value: a}]", "WriteFailed", "may not be specified when `value` is not empty"},
-		{"requests above limits", "spec.store.limits", "{cpu: 10m}", "{cpu: 2}", "WriteFailed", "must be less than or equal to cpu limit"},
-		{"a toleration that is none", "spec.proxy.tolerations", "[{operator: Equal}]", "[{operator: Exists}]", "WriteFailed", "tolerations"},
-		{"a context that contradicts itself", "spec.store.securityContext", "{privileged: true, allowPrivilegeEscalation: false}", "{privileged: false}", "WriteFailed", "allowPrivilegeEscalation"},
-		{"a source range that is none", "spec.proxy.service", "{type: LoadBalancer, loadBalancerSourceRanges: [here]}", "{type: ClusterIP}", "WriteFailed", "LoadBalancerSourceRanges"},
-		{"a metric that is none", "spec.proxy.autoscaling", "{maxReplicas: 2, metrics: [{type: Resource}]}", "{maxReplicas: 2}", "WriteFailed", "metrics"},
+		{
+			name: "PD's image", path: "spec.pd.image", bad: "missing/pd", good: "pd:2", reason: "PodFailing",
+			words: "ImagePullBackOff",
+		},
+		{
+			name: "a PD's program", path: "spec.pd.image", bad: "crashing/pd", good: "pd:2", reason: "PodFailing",
+			words: "CrashLoopBackOff",
+		},
+		{
+			name: "a store's program", path: "spec.store.image", bad: "crashing/store", good: "store:2",
+			reason: "PodFailing", words: "CrashLoopBackOff",
+		},
+		{
+			name: "a proxy's image", path: "spec.proxy.image", bad: "crashing/proxy", good: "proxy:2",
+			reason: "PodFailing", words: "CrashLoopBackOff",
+		},
+		{
+			name: "a store's resources", path: "spec.store.requests", bad: "{cpu: 99}", good: "{cpu: 1}",
+			reason: "Unschedulable", words: "Insufficient cpu",
+		},
+		{
+			name: "a label that is none", path: "spec.store.labels", bad: `{"not a label": x}`, good: "{a: b}",
+			reason: "WriteFailed", words: "not a label",
+		},
+		{
+			name: "a value of a label", path: "spec.proxy.labels", bad: `{a: "not a value"}`, good: "{a: b}",
+			reason: "WriteFailed", words: "not a value",
+		},
+		{
+			name: "an annotation that is none", path: "spec.pd.annotations", bad: `{"not a key": x}`, good: "{a: b}",
+			reason: "WriteFailed", words: "not a key",
+		},
+		{
+			name: "a variable that is none", path: "spec.pd.env",
+			bad:  "[{name: A, value: a, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]",
+			good: "[{name: A, value: a}]", reason: "WriteFailed",
+			words: "may not be specified when `value` is not empty",
+		},
+		{
+			name: "requests above limits", path: "spec.store.limits", bad: "{cpu: 10m}", good: "{cpu: 2}",
+			reason: "WriteFailed", words: "must be less than or equal to cpu limit",
+		},
+		{
+			name: "a toleration that is none", path: "spec.proxy.tolerations", bad: "[{operator: Equal}]",
+			good: "[{operator: Exists}]", reason: "WriteFailed", words: "tolerations",
+		},
+		{
+			name: "a context that contradicts itself", path: "spec.store.securityContext",
+			bad: "{privileged: true, allowPrivilegeEscalation: false}", good: "{privileged: false}",
+			reason: "WriteFailed", words: "allowPrivilegeEscalation",
+		},
+		{
+			name: "a source range that is none", path: "spec.proxy.service",
+			bad: "{type: LoadBalancer, loadBalancerSourceRanges: [here]}", good: "{type: ClusterIP}",
+			reason: "WriteFailed", words: "LoadBalancerSourceRanges",
+		},
+		{
+			name: "a metric that is none", path: "spec.proxy.autoscaling",
+			bad: "{maxReplicas: 2, metrics: [{type: Resource}]}", good: "{maxReplicas: 2}", reason: "WriteFailed",
+			words: "metrics",
+		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -213,7 +273,8 @@ func TestGoodHealsBad(t *testing.T) {
 
 			fresh := plane.NewLab(t)
 			fresh.StartOperator(nil)
-			fresh.CreateCluster(apiserver.MinimalCluster, apiserver.Set("spec.store.requests", "{cpu: 100m}"), apiserver.Set(test.path, test.good))
+			fresh.CreateCluster(apiserver.MinimalCluster, apiserver.Set("spec.store.requests", "{cpu: 100m}"),
+				apiserver.Set(test.path, test.good))
 			fresh.AwaitReady()
 			apiserver.CheckSameState(t, fresh.State(), healed, "as if it had never been broken")
 		})

@@ -15,9 +15,11 @@ const manyEnv = `
 const spreadA = `[{maxSkew: 2, topologyKey: rack, whenUnsatisfiable: DoNotSchedule, minDomains: 2, nodeAffinityPolicy: Ignore, nodeTaintsPolicy: Honor,
   labelSelector: {matchLabels: {a: b}, matchExpressions: [{key: c, operator: In, values: [d]}]}, matchLabelKeys: [pod-template-hash]}]`
 
-const spreadB = `[{maxSkew: 1, topologyKey: zone, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {a: c}}}]`
+const spreadB = `[{maxSkew: 1, topologyKey: zone, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: ` +
+	`{a: c}}}]`
 
-const nodeTerm = `{matchExpressions: [{key: disk, operator: In, values: [ssd]}], matchFields: [{key: metadata.name, operator: In, values: [node-1]}]}`
+const nodeTerm = `{matchExpressions: [{key: disk, operator: In, values: [ssd]}], matchFields: [{key: metadata.name, ` +
+	`operator: In, values: [node-1]}]}`
 
 const podTerm = `{topologyKey: zone, namespaces: [other], namespaceSelector: {matchLabels: {a: b}, matchExpressions: [{key: c, operator: Exists}, {key: d, operator: In, values: [e]}]},
   labelSelector: {matchLabels: {a: b}, matchExpressions: [{key: c, operator: In, values: [d]}]}, matchLabelKeys: [one], mismatchLabelKeys: [two]}`
@@ -25,7 +27,8 @@ const podTerm = `{topologyKey: zone, namespaces: [other], namespaceSelector: {ma
 const podAffinity = `{requiredDuringSchedulingIgnoredDuringExecution: [` + podTerm + `],
   preferredDuringSchedulingIgnoredDuringExecution: [{weight: 7, podAffinityTerm: ` + podTerm + `}]}`
 
-const affinityA = `{nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [` + nodeTerm + `]},
+const affinityA = `{nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [` +
+	nodeTerm + `]},
   preferredDuringSchedulingIgnoredDuringExecution: [{weight: 5, preference: ` + nodeTerm + `}]}}`
 
 const affinityB = `{podAffinity: ` + podAffinity + `, podAntiAffinity: ` + podAffinity + `}`
@@ -58,11 +61,15 @@ metrics:
 - {type: Resource, resource: {name: memory, target: {type: AverageValue, averageValue: "1", value: "2"}}}
 - {type: ContainerResource, containerResource: {container: proxy, name: cpu, target: {type: Utilization, averageUtilization: 60}}}
 - {type: ContainerResource, containerResource: {container: proxy, name: memory, target: {type: AverageValue, averageValue: 1Gi, value: 2Gi}}}
-- {type: Pods, pods: {metric: ` + metricName + `, target: {type: AverageValue, averageValue: "10", value: "20", averageUtilization: 30}}}
-- {type: Object, object: {describedObject: {apiVersion: v1, kind: Service, name: s}, metric: ` + metricName + `, target: {type: Value, value: "5", averageUtilization: 6}}}
-- {type: Object, object: {describedObject: {apiVersion: v1, kind: Service, name: s}, metric: ` + metricName + `, target: {type: AverageValue, averageValue: "5"}}}
+- {type: Pods, pods: {metric: ` + metricName +
+	`, target: {type: AverageValue, averageValue: "10", value: "20", averageUtilization: 30}}}
+- {type: Object, object: {describedObject: {apiVersion: v1, kind: Service, name: s}, metric: ` + metricName +
+	`, target: {type: Value, value: "5", averageUtilization: 6}}}
+- {type: Object, object: {describedObject: {apiVersion: v1, kind: Service, name: s}, metric: ` + metricName +
+	`, target: {type: AverageValue, averageValue: "5"}}}
 - {type: External, external: {metric: ` + metricName + `, target: {type: Value, value: "5"}}}
-- {type: External, external: {metric: ` + metricName + `, target: {type: AverageValue, averageValue: "6", averageUtilization: 7}}}
+- {type: External, external: {metric: ` + metricName +
+	`, target: {type: AverageValue, averageValue: "6", averageUtilization: 7}}}
 behavior:
   scaleUp: {stabilizationWindowSeconds: 1, selectPolicy: Max, tolerance: 50m, policies: [{type: Pods, value: 2, periodSeconds: 10}]}
   scaleDown: {stabilizationWindowSeconds: 600, selectPolicy: Min, tolerance: 100m, policies: [{type: Percent, value: 20, periodSeconds: 10}]}

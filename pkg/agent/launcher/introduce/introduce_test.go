@@ -22,8 +22,11 @@ import (
 // These are the bytes that a store of Elasticell decodes: length, type, cell 2, from replica 7 of store 5 to
 // replica 6 of store 4, an append of term 1, epoch 3.1.
 func TestFrame(t *testing.T) {
-	frame := Frame(&pdapi.Cell{ID: 2, ConfVer: 3, CellVer: 1}, pdapi.Peer{ID: 7, StoreID: 5}, pdapi.Peer{ID: 6, StoreID: 4})
-	assert.Equal(t, "0000001f"+"01"+"0802"+"120408071005"+"1a0408061004"+"22080803100618072001"+"2a0408031001", hex.EncodeToString(frame))
+	frame := Frame(&pdapi.Cell{ID: 2, ConfVer: 3, CellVer: 1}, pdapi.Peer{ID: 7, StoreID: 5}, pdapi.Peer{
+		ID: 6, StoreID: 4,
+	})
+	assert.Equal(t, "0000001f"+"01"+"0802"+"120408071005"+"1a0408061004"+"22080803100618072001"+"2a0408031001",
+		hex.EncodeToString(frame))
 }
 
 func newCell(id uint64, peers ...pdapi.Peer) pdapi.Cell { return pdapi.Cell{ID: id, Peers: peers} }
@@ -36,11 +39,22 @@ func TestIntroductionFrames(t *testing.T) {
 		reachable map[uint64]bool
 		want      []byte
 	}{
-		"no cell":                         {nil, map[uint64]bool{2: true}, nil},
-		"all others":                      {[]pdapi.Cell{newCell(5, own, second, third)}, map[uint64]bool{2: true, 3: true}, append(frame(5, second), frame(5, third)...)},
-		"a store that is lost":            {[]pdapi.Cell{newCell(5, own, second, third)}, map[uint64]bool{3: true}, frame(5, third)},
-		"a cell that this store has left": {[]pdapi.Cell{newCell(5, second, third)}, map[uint64]bool{2: true, 3: true}, nil},
-		"two cells":                       {[]pdapi.Cell{newCell(5, own, second), newCell(6, second, own)}, map[uint64]bool{2: true}, append(frame(5, second), frame(6, second)...)},
+		"no cell": {reachable: map[uint64]bool{2: true}},
+		"all others": {
+			cells: []pdapi.Cell{newCell(5, own, second, third)}, reachable: map[uint64]bool{2: true, 3: true},
+			want: append(frame(5, second), frame(5, third)...),
+		},
+		"a store that is lost": {
+			cells: []pdapi.Cell{newCell(5, own, second, third)}, reachable: map[uint64]bool{3: true},
+			want: frame(5, third),
+		},
+		"a cell that this store has left": {
+			cells: []pdapi.Cell{newCell(5, second, third)}, reachable: map[uint64]bool{2: true, 3: true},
+		},
+		"two cells": {
+			cells: []pdapi.Cell{newCell(5, own, second), newCell(6, second, own)}, reachable: map[uint64]bool{2: true},
+			want: append(frame(5, second), frame(6, second)...),
+		},
 	}
 	for name, tt := range tests {
 		assert.Equal(t, tt.want, introductionFrames(tt.cells, 1, tt.reachable), name)
@@ -57,7 +71,8 @@ func TestIntroducer(t *testing.T) {
 			{"meta":{"id":3,"address":"` + store.Addr().String() + `","state":2}},
 			{"meta":{"id":4,"address":"` + store.Addr().String() + `","state":0}},
 			{"meta":{"id":5,"address":"127.1.0.2:10800","state":0}}]}`,
-		"/pd/api/v1/stores/4/cells": `{"code":0,"value":[{"meta":{"id":2,"epoch":{"confVer":3,"cellVer":1},"peers":[{"id":6,"storeID":4},{"id":7,"storeID":5}]}}]}`,
+		"/pd/api/v1/stores/4/cells": `{"code":0,"value":[{"meta":{"id":2,"epoch":{"confVer":3,"cellVer":1},` +
+			`"peers":[{"id":6,"storeID":4},{"id":7,"storeID":5}]}}]}`,
 	}
 	pd := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		answer, ok := answers[r.URL.Path]
@@ -68,14 +83,19 @@ func TestIntroducer(t *testing.T) {
 		_, _ = io.WriteString(w, answer)
 	}))
 	defer pd.Close()
-	i := Introducer{Address: store.Addr().String(), PD: pdapi.New([]string{pd.URL}, pdapi.Options{}), Reachable: func(string) bool { return true }}
+	i := Introducer{
+		Address: store.Addr().String(), PD: pdapi.New([]string{pd.URL}, pdapi.Options{}),
+		Reachable: func(string) bool { return true },
+	}
 	cells, err := i.introduceReplicas(t.Context())
 	require.NoError(t, err)
 	assert.Equal(t, 1, cells)
 	conn, err := store.Accept()
 	require.NoError(t, err)
 	defer conn.Close()
-	want := Frame(&pdapi.Cell{ID: 2, ConfVer: 3, CellVer: 1}, pdapi.Peer{ID: 7, StoreID: 5}, pdapi.Peer{ID: 6, StoreID: 4})
+	want := Frame(&pdapi.Cell{ID: 2, ConfVer: 3, CellVer: 1}, pdapi.Peer{ID: 7, StoreID: 5}, pdapi.Peer{
+		ID: 6, StoreID: 4,
+	})
 	got := make([]byte, len(want))
 	require.NoError(t, conn.SetReadDeadline(time.Now().Add(10*time.Second)))
 	_, err = io.ReadFull(conn, got)

@@ -33,7 +33,8 @@ func Decide(f Facts) Verdict {
 	self, ok := f.Planned.Member(f.Self)
 	switch {
 	case !ok:
-		return waitFor("the operator to list "+f.Self+" among PD's members", "the membership in the pod's ConfigMap does not contain it")
+		return waitFor("the operator to list "+f.Self+" among PD's members",
+			"the membership in the pod's ConfigMap does not contain it")
 	case f.Data.HasWAL:
 		return decideRestart(f, self)
 	case f.Planned.State == startplan.ClusterNew:
@@ -66,10 +67,12 @@ func decideRestart(f Facts, self startplan.PDMember) Verdict {
 	}
 	const remedy = "the operator to replace this volume, or a PD member to list the owner of its data"
 	if m, ok := findByPeerURL(denial.Members, self.PeerURL); ok {
-		return waitForEmptyVolume(remedy, fmt.Sprintf("the volume holds the data of member %x, which was removed: %s lists this address as %s",
-			f.Data.MemberID, denial.From.Name, m))
+		return waitForEmptyVolume(remedy,
+			fmt.Sprintf("the volume holds the data of member %x, which was removed: %s lists this address as %s",
+				f.Data.MemberID, denial.From.Name, m))
 	}
-	return waitForEmptyVolume(remedy, "the volume holds the data of a member that was removed: "+describeAnswers(trusted))
+	return waitForEmptyVolume(remedy,
+		"the volume holds the data of a member that was removed: "+describeAnswers(trusted))
 }
 
 // IsKnownMember reports whether a PD has data, and another PD lists the owner of that data as a member.
@@ -106,12 +109,14 @@ func decideBootstrap(f Facts, self startplan.PDMember) Verdict {
 		switch {
 		case !listed || !matchesPlan(a.Members, f.Planned):
 			return waitFor("the operator to write a membership that matches PD's own",
-				"the operator's membership would form a new cluster, but one exists already: "+describeAnswers(f.Answers))
+				"the operator's membership would form a new cluster, but one exists already: "+
+					describeAnswers(f.Answers))
 		case entry.hasStarted():
 			return waitAfterDataLoss(a, entry)
 		case entry.Name == "":
 			return waitFor("the operator to write a membership for an existing cluster",
-				fmt.Sprintf("the operator's membership would form a new cluster, but %s has already added this PD to an existing one", a.From.Name))
+				fmt.Sprintf("the operator's membership would form a new cluster, but %s has already added this PD to "+
+					"an existing one", a.From.Name))
 		}
 	}
 	return Verdict{MayStart: true, InitialCluster: plannedInitialCluster(f.Planned)}

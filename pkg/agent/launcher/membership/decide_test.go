@@ -43,7 +43,9 @@ func parseMembers(t *testing.T, text string) []Member {
 func plannedMembers(names string) []startplan.PDMember {
 	var list []startplan.PDMember
 	for name := range strings.FieldsSeq(names) {
-		list = append(list, startplan.PDMember{Name: name, PeerURL: "http://" + name + ":2380", ClientURL: "http://" + name + ":2379"})
+		list = append(list, startplan.PDMember{
+			Name: name, PeerURL: "http://" + name + ":2380", ClientURL: "http://" + name + ":2379",
+		})
 	}
 	return list
 }
@@ -109,7 +111,8 @@ func TestBootstrap(t *testing.T) {
 		{name: "second of three", plan: "a b c", answers: "a: a=1 b=2 c=3\nb", start: abc},
 		{name: "last of three", plan: "a b c", answers: "a!: a=1+ b=2+ c=3\nb!: a=1+ b=2+ c=3", start: abc},
 		{name: "lost its data meanwhile", plan: "a b c", answers: "a!: a=1+ b=2+ c=3+\nb",
-			wait: "to remove this member from PD and to add it again", now: "a knows it as c (3), which has started before"},
+			wait: "to remove this member from PD and to add it again",
+			now:  "a knows it as c (3), which has started before"},
 		{name: "a cluster without it", plan: "a b c", answers: "a!: a=1+ b=2+",
 			wait: "a membership that matches", now: "one exists already: a, with a quorum, lists a (1), b (2)"},
 		{name: "one such member is enough, even without a quorum", plan: "a b c", answers: "a: a=1 b=2 c=3\nb: b=9+",
@@ -135,8 +138,14 @@ func TestJoin(t *testing.T) {
 	checkDecisions(t, startplan.ClusterExisting, Data{}, []decideTest{
 		{name: "listed by all", plan: "a b c", answers: "a!: a=1+ b=2+ =3@c\nb!: a=1+ b=2+ =3@c", start: abc},
 		{name: "listed by the one that answers", plan: "a b c", answers: "a: a=1+ b=2+ =3@c\nb", start: abc},
-		{name: "second member: no quorum until it starts", plan: "a c", answers: "a: a=1+ =3@c", start: "a=http://a:2380,c=http://c:2380"},
-		{name: "of the first plan, but late", plan: "a b c", answers: "a!: a=1+ b=2+ c=3\nb!: a=1+ b=2+ c=3", start: abc},
+		{
+			name: "second member: no quorum until it starts", plan: "a c", answers: "a: a=1+ =3@c",
+			start: "a=http://a:2380,c=http://c:2380",
+		},
+		{
+			name: "of the first plan, but late", plan: "a b c", answers: "a!: a=1+ b=2+ c=3\nb!: a=1+ b=2+ c=3",
+			start: abc,
+		},
 		{name: "the cluster's list counts, not the plan's", plan: "a c", answers: "a!: a=1+ d=4+ =3@c",
 			start: "a=http://a:2380,d=http://d:2380,c=http://c:2380"},
 		{name: "another that has not started either", plan: "a b c", answers: "a!: a=1+ =2@b =3@c", start: abc},
@@ -144,7 +153,10 @@ func TestJoin(t *testing.T) {
 			start: "a=http://a:2380,member-1f=http://x:2380,c=http://c:2380"},
 		{name: "another under its own name", plan: "a c", answers: "a!: a=1+ c=31@x+ =3@c",
 			start: "a=http://a:2380,member-1f=http://x:2380,c=http://c:2380"},
-		{name: "a quorum overrules who is behind", plan: "a b c", answers: "a: a=1+ b=2+\nb!: a=1+ b=2+ =3@c", start: abc},
+		{
+			name: "a quorum overrules who is behind", plan: "a b c", answers: "a: a=1+ b=2+\nb!: a=1+ b=2+ =3@c",
+			start: abc,
+		},
 		{name: "a quorum overrules who is ahead of nobody", plan: "a b c", answers: "a: a=1+ b=2+ =3@c\nb!: a=1+ b=2+",
 			wait: "to list http://c:2380", now: "b, with a quorum, lists a (1), b (2)"},
 
@@ -157,10 +169,14 @@ func TestJoin(t *testing.T) {
 		{name: "only a removed member lists it", plan: "a b c", answers: "a: b=2+ =3@c\nb",
 			wait: "a member of PD that answers"},
 		{name: "lost its data", plan: "a b c", answers: "a!: a=1+ b=2+ c=3+",
-			wait: "to remove this member from PD and to add it again", now: "its volume is empty, but a knows it as c (3)"},
+			wait: "to remove this member from PD and to add it again",
+			now:  "its volume is empty, but a knows it as c (3)"},
 		{name: "lost its data, removed and added again", plan: "a b c", answers: "a!: a=1+ b=2+ =4@c", start: abc},
-		{name: "removed and added again, one has not seen it", plan: "a b c", answers: "a: a=1+ b=2+ c=3+\nb: a=1+ b=2+ =4@c",
-			wait: "to remove this member"},
+		{
+			name: "removed and added again, one has not seen it", plan: "a b c",
+			answers: "a: a=1+ b=2+ c=3+\nb: a=1+ b=2+ =4@c",
+			wait:    "to remove this member",
+		},
 		{name: "added twice, and they differ", plan: "a b c", answers: "a!: a=1+ b=2+ =3@c\nb!: a=1+ b=2+ =4@c",
 			wait: "to agree on their membership"},
 		{name: "the only member", plan: "c",
@@ -175,7 +191,10 @@ func TestRestart(t *testing.T) {
 		{name: "listed", plan: "a b c", answers: "a!: a=1+ b=2+ c=3+\nb!: a=1+ b=2+ c=3+", start: abc},
 		{name: "listed, never quite started", plan: "a b c", answers: "a: a=1 b=2 c=3\nb", start: abc},
 		{name: "listed without a quorum", plan: "a b c", answers: "a: a=1+ b=2+ c=3+\nb", start: abc},
-		{name: "listed by one of two without a quorum", plan: "a b c", answers: "a: a=1+ b=2+\nb: a=1+ b=2+ c=3+", start: abc},
+		{
+			name: "listed by one of two without a quorum", plan: "a b c", answers: "a: a=1+ b=2+\nb: a=1+ b=2+ c=3+",
+			start: abc,
+		},
 		{name: "one that may be behind does not list it", plan: "a b c", answers: "a: a=1+ b=2+\nb", start: abc},
 		{name: "two of five that may be behind do not list it", plan: "a b c d e",
 			answers: "a: a=1+ b=2+\nb: a=1+ b=2+\nd\ne",
@@ -183,11 +202,18 @@ func TestRestart(t *testing.T) {
 		{name: "only a removed member does not list it", plan: "a b c", answers: "a: b=2+\nb", start: abc},
 
 		{name: "removed, says a quorum", plan: "a b c", answers: "a!: a=1+ b=2+\nb",
-			wait: "to replace this volume", now: "data of a member that was removed: a, with a quorum, lists a (1), b (2)"},
-		{name: "removed, says a quorum, one has not seen it", plan: "a b c", answers: "a!: a=1+ b=2+\nb: a=1+ b=2+ c=3+",
-			wait: "to replace this volume"},
-		{name: "just removed, between two answers with a quorum", plan: "a b c", answers: "a!: a=1+ b=2+ c=3+\nb!: a=1+ b=2+",
-			wait: "to replace this volume"},
+			wait: "to replace this volume",
+			now:  "data of a member that was removed: a, with a quorum, lists a (1), b (2)"},
+		{
+			name: "removed, says a quorum, one has not seen it", plan: "a b c",
+			answers: "a!: a=1+ b=2+\nb: a=1+ b=2+ c=3+",
+			wait:    "to replace this volume",
+		},
+		{
+			name: "just removed, between two answers with a quorum", plan: "a b c",
+			answers: "a!: a=1+ b=2+ c=3+\nb!: a=1+ b=2+",
+			wait:    "to replace this volume",
+		},
 		{name: "removed, says a majority without a quorum", plan: "a b c", answers: "a: a=1+ b=2+\nb: a=1+ b=2+",
 			wait: "to replace this volume"},
 	}
@@ -195,7 +221,9 @@ func TestRestart(t *testing.T) {
 		t.Run(string(state), func(t *testing.T) { checkDecisions(t, state, Data{HasWAL: true, MemberID: 3}, tests) })
 	}
 	// If the log does not identify its owner, the address has to.
-	t.Run("unknown owner", func(t *testing.T) { checkDecisions(t, startplan.ClusterExisting, Data{HasWAL: true}, tests) })
+	t.Run("unknown owner", func(t *testing.T) {
+		checkDecisions(t, startplan.ClusterExisting, Data{HasWAL: true}, tests)
+	})
 }
 
 func TestRestartChecksDataOwner(t *testing.T) {
@@ -208,7 +236,9 @@ func TestRestartChecksDataOwner(t *testing.T) {
 }
 
 func TestDecideWaitsToBeListed(t *testing.T) {
-	got := Decide(Facts{Self: "c", Planned: startplan.Membership{State: startplan.ClusterNew, Members: plannedMembers("a b")}})
+	got := Decide(Facts{
+		Self: "c", Planned: startplan.Membership{State: startplan.ClusterNew, Members: plannedMembers("a b")},
+	})
 	assert.False(t, got.MayStart)
 	assert.Contains(t, got.WaitFor, "the operator to list c among PD's members")
 }

@@ -25,15 +25,44 @@ func TestWait(t *testing.T) {
 		want    Result
 		says    string
 	}{
-		{"nobody there", options, 0, forever, Result{0, 5 * time.Second}, "drained: no client connection is left after 5s"},
-		{"gone within the grace", options, 4 * time.Second, forever, Result{0, 5 * time.Second}, "drained"},
-		{"gone later", options, 9900 * time.Millisecond, forever, Result{0, 10 * time.Second}, "drained"},
-		{"never gone", options, forever, forever, Result{3, 25 * time.Second}, "not drained: 3 client connections remain after 25s and will be closed"},
-		{"gone at the last moment", options, 24900 * time.Millisecond, forever, Result{0, 25 * time.Second}, "drained"},
-		{"grace longer than max", Options{Grace: 9 * time.Second, Max: 3 * time.Second, Interval: time.Second}, forever, forever, Result{3, 9 * time.Second}, "not drained"},
-		{"the last pause is shorter", Options{Grace: time.Second, Max: 2500 * time.Millisecond, Interval: time.Second}, forever, forever, Result{3, 2500 * time.Millisecond}, "not drained"},
-		{"told to stop in the grace", options, forever, 2 * time.Second, Result{3, 2 * time.Second}, "not drained"},
-		{"told to stop later", options, forever, 7 * time.Second, Result{3, 7 * time.Second}, "not drained"},
+		{
+			name: "nobody there", options: options, stop: forever, want: Result{0, 5 * time.Second},
+			says: "drained: no client connection is left after 5s",
+		},
+		{
+			name: "gone within the grace", options: options, leave: 4 * time.Second, stop: forever,
+			want: Result{0, 5 * time.Second}, says: "drained",
+		},
+		{
+			name: "gone later", options: options, leave: 9900 * time.Millisecond, stop: forever,
+			want: Result{0, 10 * time.Second}, says: "drained",
+		},
+		{
+			name: "never gone", options: options, leave: forever, stop: forever, want: Result{3, 25 * time.Second},
+			says: "not drained: 3 client connections remain after 25s and will be closed",
+		},
+		{
+			name: "gone at the last moment", options: options, leave: 24900 * time.Millisecond, stop: forever,
+			want: Result{0, 25 * time.Second}, says: "drained",
+		},
+		{
+			name:    "grace longer than max",
+			options: Options{Grace: 9 * time.Second, Max: 3 * time.Second, Interval: time.Second}, leave: forever,
+			stop: forever, want: Result{3, 9 * time.Second}, says: "not drained",
+		},
+		{
+			name:    "the last pause is shorter",
+			options: Options{Grace: time.Second, Max: 2500 * time.Millisecond, Interval: time.Second}, leave: forever,
+			stop: forever, want: Result{3, 2500 * time.Millisecond}, says: "not drained",
+		},
+		{
+			name: "told to stop in the grace", options: options, leave: forever, stop: 2 * time.Second,
+			want: Result{3, 2 * time.Second}, says: "not drained",
+		},
+		{
+			name: "told to stop later", options: options, leave: forever, stop: 7 * time.Second,
+			want: Result{3, 7 * time.Second}, says: "not drained",
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -50,7 +50,8 @@ func PD(ctx context.Context, baseURL string) error {
 	var health struct {
 		Health string `json:"health"`
 	}
-	if err := json.Unmarshal(body, &health); response.StatusCode != http.StatusOK || err != nil || health.Health != "true" {
+	if err := json.Unmarshal(body, &health); response.StatusCode != http.StatusOK || err != nil ||
+		health.Health != "true" {
 		return fmt.Errorf("%s answers %s: %.100q, want 200 and {\"health\":\"true\"}", url, response.Status, body)
 	}
 	return nil
@@ -73,7 +74,8 @@ func Ping(ctx context.Context, address string) error {
 	}
 	reply, err := bufio.NewReader(io.LimitReader(conn, maxAnswer)).ReadString('\n')
 	if ctx.Err() != nil {
-		return fmt.Errorf("%s did not answer PING in time: it accepts connections, but cannot reach a store, or the store hangs", address)
+		return fmt.Errorf("%s did not answer PING in time: it accepts connections, but cannot reach a store, "+
+			"or the store hangs", address)
 	}
 	if err != nil {
 		return fmt.Errorf("read answer of %s to PING: %w", address, err)

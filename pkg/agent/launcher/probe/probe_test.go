@@ -75,23 +75,38 @@ func TestPing(t *testing.T) {
 		timeout time.Duration
 		want    string // "" if the probe succeeds
 	}{
-		{"pong", reply("+PONG\r\n"), 5 * time.Second, ""},
-		{"pong in pieces", func(conn net.Conn) {
-			reply("+PO")(conn)
-			_, _ = io.WriteString(conn, "NG\r\n")
-		}, 5 * time.Second, ""},
-		{"an error", reply("-command not support: ping\r\n"), 5 * time.Second, `answers PING with "-command not support: ping", want +PONG`},
-		{"something else", reply("+OK\r\n"), 5 * time.Second, `answers PING with "+OK"`},
-		{"closes", reply(""), 5 * time.Second, "read answer"},
-		{"no line ending", reply("+PONG"), 5 * time.Second, "read answer"},
-		{"hangs", func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) }, 200 * time.Millisecond, "did not answer PING in time"},
-		{"never ends its line", func(conn net.Conn) {
-			for {
-				if _, err := conn.Write(make([]byte, 1024)); err != nil {
-					return
+		{name: "pong", proxy: reply("+PONG\r\n"), timeout: 5 * time.Second},
+		{
+			name: "pong in pieces",
+			proxy: func(conn net.Conn) {
+				reply("+PO")(conn)
+				_, _ = io.WriteString(conn, "NG\r\n")
+			},
+			timeout: 5 * time.Second,
+		},
+		{
+			name: "an error", proxy: reply("-command not support: ping\r\n"), timeout: 5 * time.Second,
+			want: `answers PING with "-command not support: ping", want +PONG`,
+		},
+		{name: "something else", proxy: reply("+OK\r\n"), timeout: 5 * time.Second, want: `answers PING with "+OK"`},
+		{name: "closes", proxy: reply(""), timeout: 5 * time.Second, want: "read answer"},
+		{name: "no line ending", proxy: reply("+PONG"), timeout: 5 * time.Second, want: "read answer"},
+		{
+			name: "hangs", proxy: func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) },
+			timeout: 200 * time.Millisecond, want: "did not answer PING in time",
+		},
+		{
+			name: "never ends its line",
+			proxy: func(conn net.Conn) {
+				for {
+					if _, err := conn.Write(make([]byte, 1024)); err != nil {
+						return
+					}
 				}
-			}
-		}, 5 * time.Second, "read answer"},
+			},
+			timeout: 5 * time.Second,
+			want:    "read answer",
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -154,6 +169,8 @@ func TestPD(t *testing.T) {
 
 func TestPDTimesOut(t *testing.T) {
 	address := startServer(t, func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) })
-	err := runWithTimeout(t, 200*time.Millisecond, func(ctx context.Context) error { return PD(ctx, "http://"+address) })
+	err := runWithTimeout(t, 200*time.Millisecond, func(ctx context.Context) error {
+		return PD(ctx, "http://"+address)
+	})
 	require.ErrorIs(t, err, context.DeadlineExceeded)
 }

@@ -25,7 +25,9 @@ const (
 
 // Serve accepts and serves metrics at an address until it fails.
 func Serve(address string) error {
-	server := http.Server{Addr: address, Handler: NewHandler(), ReadTimeout: 10 * time.Second, WriteTimeout: 10 * time.Second}
+	server := http.Server{
+		Addr: address, Handler: NewHandler(), ReadTimeout: 10 * time.Second, WriteTimeout: 10 * time.Second,
+	}
 	return server.ListenAndServe()
 }
 

@@ -33,18 +33,21 @@ func TestPushIsServed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const push = "/metrics/job/elasticell/instance/demo-store-0"
 		handler := NewHandler()
-		assert.Equal(t, http.StatusServiceUnavailable, ask(handler, outside, http.MethodGet, "/metrics", "").Code, "before the first push")
+		assert.Equal(t, http.StatusServiceUnavailable, ask(handler, outside, http.MethodGet, "/metrics", "").Code,
+			"before the first push")
 
 		assert.Equal(t, http.StatusAccepted, ask(handler, inPod, http.MethodPut, push, "one").Code)
 		assert.Equal(t, http.StatusAccepted, ask(handler, "[::ffff:127.0.0.1]:4", http.MethodPut, push, "two").Code)
 		assert.Equal(t, http.StatusForbidden, ask(handler, outside, http.MethodPut, push, "forged").Code)
-		assert.Equal(t, http.StatusBadRequest, ask(handler, inPod, http.MethodPut, push, strings.Repeat("x", maxSize+1)).Code)
+		assert.Equal(t, http.StatusBadRequest,
+			ask(handler, inPod, http.MethodPut, push, strings.Repeat("x", maxSize+1)).Code)
 		got := ask(handler, outside, http.MethodGet, "/metrics", "")
 		assert.Equal(t, http.StatusOK, got.Code)
 		assert.Equal(t, "two", got.Body.String())
 		assert.Equal(t, "a/type", got.Header().Get("Content-Type"))
 
 		time.Sleep(maxAge + time.Second)
-		assert.Equal(t, http.StatusServiceUnavailable, ask(handler, outside, http.MethodGet, "/metrics", "").Code, "the store hangs")
+		assert.Equal(t, http.StatusServiceUnavailable, ask(handler, outside, http.MethodGet, "/metrics", "").Code,
+			"the store hangs")
 	})
 }

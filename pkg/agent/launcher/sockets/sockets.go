@@ -32,7 +32,8 @@ type socket struct {
 // network namespace.
 func CountClients(procNet string, port uint16) (int, error) {
 	return countSockets(procNet, func(s socket) bool {
-		return s.state == stateEstablished && s.local.Port() == port && !s.remote.Addr().IsLoopback() && s.remote.Addr() != s.local.Addr()
+		return s.state == stateEstablished && s.local.Port() == port && !s.remote.Addr().IsLoopback() &&
+			s.remote.Addr() != s.local.Addr()
 	})
 }
 

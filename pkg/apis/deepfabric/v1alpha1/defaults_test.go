@@ -27,7 +27,9 @@ func TestSetDefaults(t *testing.T) {
 	assert.Equal(t, "UTC", s.Timezone)
 	assert.Equal(t, corev1.PersistentVolumeReclaimRetain, s.PVReclaimPolicy)
 	assert.False(t, s.EnablePVReclaim, "no data is deleted unless asked")
-	for name, component := range map[string]ComponentSpec{"pd": s.PD.ComponentSpec, "store": s.Store.ComponentSpec, "proxy": s.Proxy.ComponentSpec} {
+	for name, component := range map[string]ComponentSpec{
+		"pd": s.PD.ComponentSpec, "store": s.Store.ComponentSpec, "proxy": s.Proxy.ComponentSpec,
+	} {
 		assert.Equal(t, corev1.PullIfNotPresent, component.ImagePullPolicy, name)
 		assert.True(t, *component.NodeSelectorRequired, name)
 	}
@@ -65,7 +67,9 @@ func TestSetDefaults(t *testing.T) {
 		Limits:   &ResourceRequirement{Memory: new(resource.MustParse("512Mi"))},
 	}, s.Proxy.Gateway)
 	assert.Equal(t, &NetworkPolicySpec{Enabled: new(true)}, s.NetworkPolicy)
-	failover := &FailoverSpec{Enabled: new(true), Period: &metav1.Duration{Duration: 5 * time.Minute}, MaxFailoverCount: new(int32(3))}
+	failover := &FailoverSpec{
+		Enabled: new(true), Period: &metav1.Duration{Duration: 5 * time.Minute}, MaxFailoverCount: new(int32(3)),
+	}
 	assert.Equal(t, failover, s.PD.Failover)
 	assert.Equal(t, failover, s.Store.Failover)
 	assert.Nil(t, s.Proxy.Autoscaling)
@@ -81,7 +85,8 @@ func TestSetDefaultsPartialSpec(t *testing.T) {
 		"a service without a type": {
 			func(s *CellClusterSpec) { s.Services = []Service{{Name: "pd"}, {Name: "proxy", Type: "NodePort"}} },
 			func(t *testing.T, s *CellClusterSpec) {
-				assert.Equal(t, []Service{{Name: "pd", Type: "ClusterIP"}, {Name: "proxy", Type: "NodePort"}}, s.Services)
+				assert.Equal(t, []Service{{Name: "pd", Type: "ClusterIP"}, {Name: "proxy", Type: "NodePort"}},
+					s.Services)
 			},
 		},
 		"autoscaling without a least number": {
@@ -90,10 +95,15 @@ func TestSetDefaultsPartialSpec(t *testing.T) {
 		},
 		"a gateway with a low limit": {
 			func(s *CellClusterSpec) {
-				s.Proxy.Gateway = &GatewaySpec{Limits: &ResourceRequirement{CPU: new(resource.MustParse("50m")), Memory: new(resource.MustParse("32Mi"))}}
+				s.Proxy.Gateway = &GatewaySpec{
+					Limits: &ResourceRequirement{
+						CPU: new(resource.MustParse("50m")), Memory: new(resource.MustParse("32Mi")),
+					},
+				}
 			},
 			func(t *testing.T, s *CellClusterSpec) {
-				assert.Equal(t, s.Proxy.Gateway.Limits, s.Proxy.Gateway.Requests, "Kubernetes refuses a request above the limit")
+				assert.Equal(t, s.Proxy.Gateway.Limits, s.Proxy.Gateway.Requests,
+					"Kubernetes refuses a request above the limit")
 			},
 		},
 		"a gateway with a high request": {
@@ -148,7 +158,8 @@ func FuzzSetDefaults(f *testing.F) {
 		twice := once.DeepCopy()
 		SetDefaults(twice)
 		require.Equal(t, once, twice, "SetDefaults is idempotent")
-		require.Empty(t, changedFields("", reflect.ValueOf(*before), reflect.ValueOf(*once)), "SetDefaults changes only what is empty")
+		require.Empty(t, changedFields("", reflect.ValueOf(*before), reflect.ValueOf(*once)),
+			"SetDefaults changes only what is empty")
 		require.Equal(t, before.ObjectMeta, once.ObjectMeta)
 		require.Equal(t, before.Status, once.Status)
 	})
@@ -167,7 +178,8 @@ func changedFields(path string, before, after reflect.Value) []string {
 		var out []string
 		for i := range before.NumField() {
 			if before.Type().Field(i).IsExported() {
-				out = append(out, changedFields(path+"."+before.Type().Field(i).Name, before.Field(i), after.Field(i))...)
+				out = append(out,
+					changedFields(path+"."+before.Type().Field(i).Name, before.Field(i), after.Field(i))...)
 			}
 		}
 		return out

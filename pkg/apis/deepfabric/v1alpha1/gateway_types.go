@@ -25,7 +25,7 @@ type GatewaySpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	// +kubebuilder:validation:items:MaxLength=1024
-	// +kubebuilder:validation:XValidation:rule="self.all(a, !a.matches('^--?(listen|upstream|upstream-is-redis|tls-[a-z-]+|users|probes|metrics|drain|drain-delay|version)(=.*)?$'))",message="extraArgs must not set where the gateway listens, who may connect, or how it stops; leave those flags to the operator, and use spec.proxy.tls and spec.proxy.auth"
+	// +kubebuilder:validation:XValidation:rule="self.all(a, !a.matches('^--?(listen|upstream|tls-[a-z-]+|users|probes|metrics|drain|drain-delay|version)(=.*)?$'))",message="extraArgs must not set where the gateway listens, who may connect, or how it stops; leave those flags to the operator, and use spec.proxy.tls and spec.proxy.auth"
 	ExtraArgs []string `json:"extraArgs,omitempty"`
 }
 

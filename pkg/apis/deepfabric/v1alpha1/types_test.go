@@ -75,7 +75,8 @@ func TestDecodeOriginalManifest(t *testing.T) {
 	assert.True(t, resource.MustParse("128Mi").Equal(*s.PD.Requests.Memory))
 	assert.True(t, resource.MustParse("1").Equal(*s.PD.Limits.CPU))
 	assert.Equal(t, "cn-bj1-01,cn-bj1-02", s.PD.NodeSelector["zone"])
-	assert.Equal(t, corev1.Toleration{Key: "node-role", Operator: "Equal", Value: "cell", Effect: "NoSchedule"}, s.PD.Tolerations[0])
+	assert.Equal(t, corev1.Toleration{Key: "node-role", Operator: "Equal", Value: "cell", Effect: "NoSchedule"},
+		s.PD.Tolerations[0])
 	assert.EqualValues(t, 3, s.Store.Replicas)
 	assert.True(t, resource.MustParse("10Gi").Equal(*s.Store.Requests.Storage))
 	assert.EqualValues(t, 2, *s.Proxy.Replicas)

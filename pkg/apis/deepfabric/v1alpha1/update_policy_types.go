@@ -8,8 +8,8 @@ import (
 )
 
 // UpdatePolicy says when the operator may restart members to apply a new spec, and when it may remove members. Nothing
-// else waits: repairs, the replacement of lost members, the drain of nodes, requests to replace a member, and additional
-// members.
+// else waits: repairs, the replacement of lost members, the drain of nodes, requests to replace a member, and
+// additional members.
 //
 // +kubebuilder:validation:XValidation:rule="!(has(self.mode) && self.mode == 'Manual' && has(self.windows) && self.windows.size() > 0)",message="windows have no effect with the mode Manual; remove them, or set mode to Automatic, which also lets you approve updates outside of the windows"
 type UpdatePolicy struct {

@@ -82,7 +82,9 @@ func withPDReplicas(c *v1alpha1.CellCluster, n int32) *FakeDependencies {
 func TestSecondPDRunsBeforeJoining(t *testing.T) {
 	cc := Cluster("demo", Bootstrapped, pdReplicas(1))
 	one := func(modify ...StateModifier) *pdstate.Snapshot {
-		return PDState(cc, append([]StateModifier{Stores(3), func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) { s.Members = s.Members[:1] }}, modify...)...)
+		return PDState(cc, append([]StateModifier{
+			Stores(3), func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) { s.Members = s.Members[:1] },
+		}, modify...)...)
 	}
 	f := Settled(cc)
 	cc.Spec.PD.Replicas = 3
@@ -100,12 +102,14 @@ func TestSecondPDRunsBeforeJoining(t *testing.T) {
 		want int32
 		do   manager.Action
 	}{
-		"it has no node":               {Pod(cc, naming.PD, 1, Unschedulable("no room")), 3, ""},
-		"it has just started":          {Pod(cc, naming.PD, 1, Age(8*time.Second), Running), 3, ""},
-		"it has been running":          {Pod(cc, naming.PD, 1, Age(time.Minute), Running), 3, "AddMember"},
-		"it is not wanted any more":    {Pod(cc, naming.PD, 1, Unschedulable("no room")), 1, "RemovePod"},
-		"it runs, and is not wanted":   {Pod(cc, naming.PD, 1, Age(time.Minute), Running), 1, "RemovePod"},
-		"its image cannot be pulled":   {Pod(cc, naming.PD, 1, Age(time.Hour), Waiting("ImagePullBackOff", "x")), 3, ""},
+		"it has no node":             {Pod(cc, naming.PD, 1, Unschedulable("no room")), 3, ""},
+		"it has just started":        {Pod(cc, naming.PD, 1, Age(8*time.Second), Running), 3, ""},
+		"it has been running":        {Pod(cc, naming.PD, 1, Age(time.Minute), Running), 3, "AddMember"},
+		"it is not wanted any more":  {Pod(cc, naming.PD, 1, Unschedulable("no room")), 1, "RemovePod"},
+		"it runs, and is not wanted": {Pod(cc, naming.PD, 1, Age(time.Minute), Running), 1, "RemovePod"},
+		"its image cannot be pulled": {
+			Pod(cc, naming.PD, 1, Age(time.Hour), Waiting("ImagePullBackOff", "x")), 3, "",
+		},
 		"its claim is wanted by users": {Pod(cc, naming.PD, 1, Age(time.Minute), Running), 2, "AddMember"},
 	}
 	for name, test := range tests {
@@ -137,7 +141,9 @@ func TestRecreateOverOldVolumes(t *testing.T) {
 		Answers: []membership.Answer{{From: join.Members[1], Err: refused}, {From: join.Members[2], Err: refused}}})
 	assert.False(t, verdict.MayStart)
 
-	assert.Equal(t, startplan.ClusterNew, pd.DecideMembership(NewFakeDependencies(Claim(cc, naming.PD, 0)).Observe(cc, nil), 3).State, "volumes without data")
+	assert.Equal(t, startplan.ClusterNew,
+		pd.DecideMembership(NewFakeDependencies(Claim(cc, naming.PD, 0)).Observe(cc, nil), 3).State,
+		"volumes without data")
 }
 
 // Somebody scales the StatefulSet to zero. There is no PD left to ask, so all of them are recreated.
@@ -180,7 +186,9 @@ func TestDeletedClaimBlocksRestart(t *testing.T) {
 	step = firstStep(f.Observe(cc, PDState(cc, Stores(3), one)))
 	assert.NotEqual(t, v1alpha1.ReasonReplacing, step.Type, "more PDs are the way out: "+step.Message)
 
-	assert.Nil(t, operation("RestartLeaderlessPD").Decide(f.Observe(cc, PDState(cc, Stores(3), one, longWithoutLeader))), "its volume would go with it")
+	assert.Nil(t,
+		operation("RestartLeaderlessPD").Decide(f.Observe(cc, PDState(cc, Stores(3), one, longWithoutLeader))),
+		"its volume would go with it")
 }
 
 // A PD keeps its volume if it has recovered in the last moment or may have its data, unless a user has requested the
@@ -192,9 +200,13 @@ func TestRecoveredPDKeepsVolume(t *testing.T) {
 		meanwhile func(*fixture)
 		err       string // "" if the volume is deleted
 	}{
-		"it is back":              {nil, func(r *fixture) { modifyPod(r.FakeDependencies, 1, Ready) }, "the PD is ready again"},
-		"it answers":              {nil, func(*fixture) {}, "its data may still be there: PD answers"},
-		"it does not answer":      {nil, func(r *fixture) { r.pd.StopMember("demo-pd-1") }, "its data may still be there: "},
+		"it is back": {
+			nil, func(r *fixture) { modifyPod(r.FakeDependencies, 1, Ready) }, "the PD is ready again",
+		},
+		"it answers": {nil, func(*fixture) {}, "its data may still be there: PD answers"},
+		"it does not answer": {
+			nil, func(r *fixture) { r.pd.StopMember("demo-pd-1") }, "its data may still be there: ",
+		},
 		"its data is lost":        {nil, func(r *fixture) { r.pd.RequireNewVolume("demo-pd-1") }, ""},
 		"a user has requested it": {replacementRequested, func(*fixture) {}, ""},
 	} {
@@ -202,7 +214,8 @@ func TestRecoveredPDKeepsVolume(t *testing.T) {
 			r := newFixture(replacementFakes(t, cc, nil, longNotReady, nil, test.claim, nil))
 			AddStores(t, r.pd, cc, 3)
 			client := PDFactory(r.pd)(r.pd.Endpoints())
-			x, deps := operation("ReplacePD"), depsWith(r.FakeDependencies, func(*observed.Cluster) pdapi.Client { return client })
+			x, deps := operation("ReplacePD"),
+				depsWith(r.FakeDependencies, func(*observed.Cluster) pdapi.Client { return client })
 			c := r.Observe(cc, PDState(cc, Stores(3)))
 			step := x.Decide(c)
 			require.Equal(t, manager.Action("DeleteVolumeClaim"), step.Action, step.Message)
@@ -215,7 +228,9 @@ func TestRecoveredPDKeepsVolume(t *testing.T) {
 				return
 			}
 			require.NoError(t, err)
-			assert.Equal(t, []string{"apply ConfigMap demo-start", "delete PersistentVolumeClaim data-demo-pd-1", "delete Pod demo-pd-1"}, r.Writes())
+			assert.Equal(t, []string{
+				"apply ConfigMap demo-start", "delete PersistentVolumeClaim data-demo-pd-1", "delete Pod demo-pd-1",
+			}, r.Writes())
 			assert.Equal(t, "demo-pd-1", desired.PDReplacementFrom(r.ConfigMaps.Get(Namespace, "demo-start")).Pod)
 		})
 	}
@@ -225,16 +240,20 @@ func TestRecoveredPDKeepsVolume(t *testing.T) {
 func TestRemediateOneAtATime(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
 	f := longReady(c)
-	require.Equal(t, manager.Action("Restart"), operation("RestartLeaderlessPD").Decide(f.Observe(c, PDState(c, Stores(3), longWithoutLeader))).Action)
+	require.Equal(t, manager.Action("Restart"),
+		operation("RestartLeaderlessPD").Decide(f.Observe(c, PDState(c, Stores(3), longWithoutLeader))).Action)
 	f.Pods.Remove(f.Pods.Get(Namespace, "demo-pd-1"))
 	step := operation("RestartLeaderlessPD").Decide(f.Observe(c, PDState(c, Stores(3), longWithoutLeader)))
 	require.NotNil(t, step)
 	assert.Empty(t, step.Action)
 	assert.Contains(t, step.Message, "waiting for pod demo-pd-1")
 
-	assert.NotEmpty(t, operation("RestartLeaderlessPD").Decide(f.Observe(c, PDState(c, Stores(3), withoutMember(1), longWithoutLeader))).Action, "one that is no member leads nobody")
+	assert.NotEmpty(t, operation("RestartLeaderlessPD").Decide(f.Observe(c,
+		PDState(c, Stores(3), withoutMember(1), longWithoutLeader))).Action, "one that is no member leads nobody")
 	f.Add(Claim(c, naming.PD, 1, terminatingClaim))
-	assert.NotEmpty(t, operation("RestartLeaderlessPD").Decide(f.Observe(c, PDState(c, Stores(3), longWithoutLeader))).Action, "one whose volume goes first may not come for long")
+	assert.NotEmpty(t,
+		operation("RestartLeaderlessPD").Decide(f.Observe(c, PDState(c, Stores(3), longWithoutLeader))).Action,
+		"one whose volume goes first may not come for long")
 }
 
 // A PD with a local volume on a cordoned node could not start again.
@@ -260,12 +279,16 @@ func TestDecideRemediation(t *testing.T) {
 		claim func(*corev1.PersistentVolumeClaim) // of demo-pd-0
 		want  string                              // "" for no step
 	}{
-		"all are ready":                        {nil, nil, "demo-pd-0"},
-		"the claim of one has been deleted":    {nil, terminatingClaim, "demo-pd-1"},
-		"one is away for good":                 {map[int32]PodModifier{2: longNotReady}, nil, "demo-pd-0"},
-		"one is on its way back":               {map[int32]PodModifier{2: func(p *corev1.Pod) { Age(20 * time.Second)(p); Running(p) }}, nil, ""},
-		"two are away, and so is the quorum":   {map[int32]PodModifier{1: longNotReady, 2: longNotReady}, nil, ""},
-		"one is away, and one's claim is gone": {map[int32]PodModifier{2: longNotReady}, terminatingClaim, "demo-pd-1"},
+		"all are ready":                     {want: "demo-pd-0"},
+		"the claim of one has been deleted": {claim: terminatingClaim, want: "demo-pd-1"},
+		"one is away for good":              {pods: map[int32]PodModifier{2: longNotReady}, want: "demo-pd-0"},
+		"one is on its way back": {
+			pods: map[int32]PodModifier{2: func(p *corev1.Pod) { Age(20 * time.Second)(p); Running(p) }},
+		},
+		"two are away, and so is the quorum": {pods: map[int32]PodModifier{1: longNotReady, 2: longNotReady}},
+		"one is away, and one's claim is gone": {
+			pods: map[int32]PodModifier{2: longNotReady}, claim: terminatingClaim, want: "demo-pd-1",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := Cluster("demo", Bootstrapped)
@@ -295,10 +318,13 @@ func TestRunRemediation(t *testing.T) {
 		want      []string
 		fails     string
 	}{
-		"it has none":       {func(*pdsim.PD) error { return nil }, []string{"delete Pod demo-pd-0"}, ""},
-		"it has one by now": {func(p *pdsim.PD) error { return p.Elect("demo-pd-1") }, nil, ""},
-		"one leads that is not reached from here": {func(p *pdsim.PD) error { return p.Elect("demo-pd-2") }, nil, ""},
-		"another has just ended":                  {func(p *pdsim.PD) error { p.StopMember("demo-pd-2"); return nil }, nil, "restart pod demo-pd-0"},
+		"it has none":       {meanwhile: func(*pdsim.PD) error { return nil }, want: []string{"delete Pod demo-pd-0"}},
+		"it has one by now": {meanwhile: func(p *pdsim.PD) error { return p.Elect("demo-pd-1") }},
+		"one leads that is not reached from here": {meanwhile: func(p *pdsim.PD) error { return p.Elect("demo-pd-2") }},
+		"another has just ended": {
+			meanwhile: func(p *pdsim.PD) error { p.StopMember("demo-pd-2"); return nil },
+			fails:     "restart pod demo-pd-0",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cc := Cluster("demo", Bootstrapped)
@@ -310,7 +336,8 @@ func TestRunRemediation(t *testing.T) {
 			if strings.Contains(name, "not reached") {
 				reached = reached[:2]
 			}
-			a, deps := operation("RestartLeaderlessPD"), depsWith(r.FakeDependencies, func(*observed.Cluster) pdapi.Client { return factory(reached) })
+			a, deps := operation("RestartLeaderlessPD"),
+				depsWith(r.FakeDependencies, func(*observed.Cluster) pdapi.Client { return factory(reached) })
 			c := r.Observe(cc, PDState(cc, Stores(3), longWithoutLeader))
 			step := a.Decide(c)
 			require.NotNil(t, step)
@@ -334,8 +361,10 @@ func TestMemberKeptForQuorum(t *testing.T) {
 		mode pdsim.Mode
 		want []string
 	}{
-		"PD is silent": {pdsim.Panicking, []string{"patch PersistentVolumeClaim data-demo-pd-2", "apply StatefulSet demo-pd"}},
-		"PD is back":   {pdsim.Healthy, nil},
+		"PD is silent": {
+			pdsim.Panicking, []string{"patch PersistentVolumeClaim data-demo-pd-2", "apply StatefulSet demo-pd"},
+		},
+		"PD is back": {pdsim.Healthy, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cc := clusterWithPDs(2)
@@ -345,7 +374,8 @@ func TestMemberKeptForQuorum(t *testing.T) {
 			client := PDFactory(r.pd)(r.pd.Endpoints())
 			state := PDState(cc, Stores(3), listMembers(nil, 0, 1, 2), unavailableFor(time.Minute))
 			c := r.Observe(cc, state)
-			x, deps := operation("FinishPDChange"), depsWith(r.FakeDependencies, func(*observed.Cluster) pdapi.Client { return client })
+			x, deps := operation("FinishPDChange"),
+				depsWith(r.FakeDependencies, func(*observed.Cluster) pdapi.Client { return client })
 			step := x.Decide(c)
 			require.NotNil(t, step)
 			require.Equal(t, manager.Action("AddPod"), step.Action, step.Message)

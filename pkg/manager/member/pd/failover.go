@@ -213,13 +213,15 @@ func checkDataLost(ctx context.Context, t *manager.Turn) error {
 	if _, err = t.PD.Health(ctx, observed.PDEndpoint(pod)); errors.Is(err, pdapi.ErrNeedsVolume) {
 		return nil
 	}
-	return fmt.Errorf("its pod is not ready, but its data may still be there: %w", cmp.Or(err, errors.New("PD answers")))
+	return fmt.Errorf("its pod is not ready, but its data may still be there: %w",
+		cmp.Or(err, errors.New("PD answers")))
 }
 
 // hasLostVolume reports whether the recorded replacement has deleted the volume of a member.
 func hasLostVolume(c *observed.Cluster, m *observed.Member) bool {
 	recorded := desired.PDReplacementFrom(c.StartConfigMap)
-	return recorded != nil && m.PD != nil && m.PD.ID == recorded.Member && (m.Claim == nil || m.Claim.UID != recorded.Claim) &&
+	return recorded != nil && m.PD != nil && m.PD.ID == recorded.Member &&
+		(m.Claim == nil || m.Claim.UID != recorded.Claim) &&
 		(m.Pod == nil || !observed.IsPodReady(m.Pod))
 }
 
@@ -273,11 +275,14 @@ func reportNotReadyPDs(r *manager.Result, c *observed.Cluster) {
 			why = errors.New("spec.pd.failover.maxFailoverCount is 0")
 		case !needsNewVolume(c, m) && desired.PDReplacementFrom(c.StartConfigMap) == nil:
 			r.Requeue(time.Minute) // the node of its volume may disappear, which triggers no sync
-			why = fmt.Errorf("nothing shows that its volume is lost; see kubectl describe pod %s, or request a new volume: kubectl annotate pvc %s %s=true",
+			why = fmt.Errorf("nothing shows that its volume is lost; see kubectl describe pod %s, "+
+				"or request a new volume: kubectl annotate pvc %s %s=true",
 				m.Name, naming.Claim(c.Object.Name, naming.PD, m.Ordinal), naming.AnnotationReplace)
 		}
 		if why != nil {
-			r.AddProblem(v1alpha1.ReasonCannotReplace, "PD %s has not been ready for longer than spec.pd.failover.period and cannot be replaced: %s", m.Name, why)
+			r.AddProblem(v1alpha1.ReasonCannotReplace,
+				"PD %s has not been ready for longer than spec.pd.failover.period and cannot be replaced: %s",
+				m.Name, why)
 		}
 	}
 }

@@ -111,34 +111,56 @@ func TestDecideReplacement(t *testing.T) {
 		spec  func(*v1alpha1.CellCluster)
 		want  bool
 	}{
-		"all is well":                   {},
-		"down for a while":              {pod: brieflyNotReady},
-		"gone for long":                 {pod: longNotReady, want: true},
-		"gone, and disabled":            {pod: longNotReady, spec: func(cc *v1alpha1.CellCluster) { cc.Spec.PD.Failover.Enabled = new(false) }},
-		"gone, and none is allowed":     {pod: longNotReady, spec: func(cc *v1alpha1.CellCluster) { cc.Spec.PD.Failover.MaxFailoverCount = new(int32(0)) }},
+		"all is well":      {},
+		"down for a while": {pod: brieflyNotReady},
+		"gone for long":    {pod: longNotReady, want: true},
+		"gone, and disabled": {
+			pod: longNotReady, spec: func(cc *v1alpha1.CellCluster) { cc.Spec.PD.Failover.Enabled = new(false) },
+		},
+		"gone, and none is allowed": {
+			pod:  longNotReady,
+			spec: func(cc *v1alpha1.CellCluster) { cc.Spec.PD.Failover.MaxFailoverCount = new(int32(0)) },
+		},
 		"gone, and PD has no leader":    {pod: longNotReady, state: []StateModifier{Unreachable}},
 		"gone, and another is not well": {pod: longNotReady, other: brieflyNotReady},
-		"gone, its node is dead, and another runs an old spec": {pod: stuckOnDeadNode, other: func(p *corev1.Pod) { Ready(p); Outdated(p) }, want: true},
-		"gone, and it runs an old spec":                        {pod: func(p *corev1.Pod) { longNotReady(p); Outdated(p) }},
-		"gone, its new spec is well, and others run an old":    {pod: longNotReady, other: func(p *corev1.Pod) { Ready(p); Outdated(p) }, want: true},
+		"gone, its node is dead, and another runs an old spec": {
+			pod: stuckOnDeadNode, other: func(p *corev1.Pod) { Ready(p); Outdated(p) }, want: true,
+		},
+		"gone, and it runs an old spec": {pod: func(p *corev1.Pod) { longNotReady(p); Outdated(p) }},
+		"gone, its new spec is well, and others run an old": {
+			pod: longNotReady, other: func(p *corev1.Pod) { Ready(p); Outdated(p) }, want: true,
+		},
 		"gone, its new spec ends it, and others run an old": {pod: func(p *corev1.Pod) {
 			longNotReady(p)
 			p.Status.ContainerStatuses[0].State.Running.StartedAt = metav1.NewTime(Now().Add(-time.Minute))
 		}, other: func(p *corev1.Pod) { Ready(p); Outdated(p) }},
-		"gone, its new spec does not start, and others run an old": {pod: func(p *corev1.Pod) { longNotReady(p); p.Status.ContainerStatuses = nil }, other: func(p *corev1.Pod) { Ready(p); Outdated(p) }},
-		"gone, its new spec may be why, and it is new itself":      {pod: longNotReady, claim: createdWithPod, other: func(p *corev1.Pod) { Ready(p); Outdated(p) }},
-		"gone, and it does not start":                              {pod: func(p *corev1.Pod) { longNotReady(p); p.Status.ContainerStatuses = nil }},
+		"gone, its new spec does not start, and others run an old": {
+			pod:   func(p *corev1.Pod) { longNotReady(p); p.Status.ContainerStatuses = nil },
+			other: func(p *corev1.Pod) { Ready(p); Outdated(p) },
+		},
+		"gone, its new spec may be why, and it is new itself": {
+			pod: longNotReady, claim: createdWithPod, other: func(p *corev1.Pod) { Ready(p); Outdated(p) },
+		},
+		"gone, and it does not start": {pod: func(p *corev1.Pod) { longNotReady(p); p.Status.ContainerStatuses = nil }},
 		"gone, and its volume is lost": {pod: func(p *corev1.Pod) { longNotReady(p); p.Status.ContainerStatuses = nil },
 			claim: func(p *corev1.PersistentVolumeClaim) { p.Status.Phase = corev1.ClaimLost }, want: true},
-		"one of two":                        {pds: 2, pod: longNotReady},
-		"never started":                     {pod: func(p *corev1.Pod) { longNotReady(p); p.Status.ContainerStatuses = nil }, state: []StateModifier{memberNotStarted(1)}},
-		"never started, and asked for":      {pod: func(p *corev1.Pod) { longNotReady(p); p.Status.ContainerStatuses = nil }, claim: replacementRequested, state: []StateModifier{memberNotStarted(1)}, want: true},
-		"runs, and never joined":            {pod: longNotReady, state: []StateModifier{memberNotStarted(1)}, want: true},
-		"its claim was deleted":             {claim: terminatingClaim, want: true},
-		"asked for":                         {claim: replacementRequested, want: true},
-		"asked for, others are not well":    {claim: replacementRequested, other: brieflyNotReady},
-		"asked for, a store may be evicted": {claim: replacementRequested, store: func(p *corev1.Pod) { p.Labels[naming.LabelEvictable] = "true" }},
-		"asked for one of two":              {pds: 2, claim: replacementRequested},
+		"one of two": {pds: 2, pod: longNotReady},
+		"never started": {
+			pod:   func(p *corev1.Pod) { longNotReady(p); p.Status.ContainerStatuses = nil },
+			state: []StateModifier{memberNotStarted(1)},
+		},
+		"never started, and asked for": {
+			pod: func(p *corev1.Pod) { longNotReady(p); p.Status.ContainerStatuses = nil }, claim: replacementRequested,
+			state: []StateModifier{memberNotStarted(1)}, want: true,
+		},
+		"runs, and never joined":         {pod: longNotReady, state: []StateModifier{memberNotStarted(1)}, want: true},
+		"its claim was deleted":          {claim: terminatingClaim, want: true},
+		"asked for":                      {claim: replacementRequested, want: true},
+		"asked for, others are not well": {claim: replacementRequested, other: brieflyNotReady},
+		"asked for, a store may be evicted": {
+			claim: replacementRequested, store: func(p *corev1.Pod) { p.Labels[naming.LabelEvictable] = "true" },
+		},
+		"asked for one of two": {pds: 2, claim: replacementRequested},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -179,7 +201,8 @@ func TestOngoingReplacement(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			cc := Cluster("demo", Bootstrapped)
 			recorded := &desired.PDReplacement{Pod: "demo-pd-1", Member: 0xa1, Claim: "old"}
-			c := replacementFakes(t, cc, recorded, test.pod, nil, test.claim, nil).Observe(cc, PDState(cc, append([]StateModifier{Stores(3)}, test.state...)...))
+			c := replacementFakes(t, cc, recorded, test.pod, nil, test.claim, nil).Observe(cc,
+				PDState(cc, append([]StateModifier{Stores(3)}, test.state...)...))
 			got := pd.OngoingReplacement(c, cmp.Or(test.replicas, 3))
 			if test.ongoing {
 				assert.Equal(t, recorded, got)
@@ -198,11 +221,14 @@ func TestUnjoinedPDIsReplaced(t *testing.T) {
 		claim func(*corev1.PersistentVolumeClaim)
 		want  string
 	}{
-		"it has not started":           {never, nil, ""},
-		"it has not, and is asked for": {never, replacementRequested, "demo-pd-2"},
-		"it runs, and does not join":   {longNotReady, func(p *corev1.PersistentVolumeClaim) { p.Labels[naming.LabelMemberID] = "a2" }, "demo-pd-2"},
-		"it is new, and does not join": {longNotReady, createdWithPod, ""},
-		"it has just started":          {brieflyNotReady, nil, ""},
+		"it has not started":           {pod: never},
+		"it has not, and is asked for": {pod: never, claim: replacementRequested, want: "demo-pd-2"},
+		"it runs, and does not join": {
+			pod: longNotReady, claim: func(p *corev1.PersistentVolumeClaim) { p.Labels[naming.LabelMemberID] = "a2" },
+			want: "demo-pd-2",
+		},
+		"it is new, and does not join": {pod: longNotReady, claim: createdWithPod},
+		"it has just started":          {pod: brieflyNotReady},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := Cluster("demo", Bootstrapped)
@@ -230,19 +256,49 @@ func TestDecideReplacementStep(t *testing.T) {
 		do      manager.Action
 		message string // "" for no step
 	}{
-		"nothing to do":                  {},
-		"its volume and its pod go":      {pod: longNotReady, do: "DeleteVolumeClaim", message: "replacing PD demo-pd-1: deleting its volume claim and its pod"},
-		"its volume goes, and it runs":   {noted: noted, pod: longNotReady, claim: terminatingClaim, do: "DeleteVolumeClaim", message: "deleting its volume claim and its pod"},
-		"both are going":                 {noted: noted, pod: Terminating, claim: terminatingClaim, message: "waiting until its pod has ended"},
-		"both go, and that is not noted": {pod: Terminating, claim: terminatingClaim, do: "DeleteVolumeClaim", message: "deleting its volume claim and its pod"},
-		"its member goes":                {noted: noted, pod: longNotReady, claim: withUID("new"), do: "RemoveMember", message: "removing PD demo-pd-1, which has stopped, from the members"},
-		"gone, while a store is away":    {noted: noted, pod: longNotReady, state: []StateModifier{SetStore(2, NotReporting)}, do: "DeleteVolumeClaim", message: "deleting its volume claim"},
-		"not while another is not well":  {noted: noted, pod: longNotReady, other: brieflyNotReady},
-		"its member has gone":            {noted: noted, pod: longNotReady, claim: withUID("new"), state: []StateModifier{withoutMember(1)}, do: "AddMember", message: "adding PD demo-pd-1 to the members"},
-		"added while another is not well": {noted: noted, pod: longNotReady, claim: withUID("new"), other: brieflyNotReady, state: []StateModifier{withoutMember(1)},
-			message: "waiting to add PD demo-pd-1: all other PDs must be healthy, and PD demo-pd-2 is not"},
-		"no member, and its volume goes": {pod: longNotReady, claim: terminatingClaim, state: []StateModifier{withoutMember(1)}, do: "DeleteVolumeClaim", message: "deleting its volume claim and its pod"},
-		"added":                          {noted: noted, pod: brieflyNotReady, claim: withUID("new"), state: []StateModifier{memberNotStarted(1), newMemberID}, message: "adding PD demo-pd-1: waiting until it has joined"},
+		"nothing to do": {},
+		"its volume and its pod go": {
+			pod: longNotReady, do: "DeleteVolumeClaim",
+			message: "replacing PD demo-pd-1: deleting its volume claim and its pod",
+		},
+		"its volume goes, and it runs": {
+			noted: noted, pod: longNotReady, claim: terminatingClaim, do: "DeleteVolumeClaim",
+			message: "deleting its volume claim and its pod",
+		},
+		"both are going": {
+			noted: noted, pod: Terminating, claim: terminatingClaim, message: "waiting until its pod has ended",
+		},
+		"both go, and that is not noted": {
+			pod: Terminating, claim: terminatingClaim, do: "DeleteVolumeClaim",
+			message: "deleting its volume claim and its pod",
+		},
+		"its member goes": {
+			noted: noted, pod: longNotReady, claim: withUID("new"), do: "RemoveMember",
+			message: "removing PD demo-pd-1, which has stopped, from the members",
+		},
+		"gone, while a store is away": {
+			noted: noted, pod: longNotReady, state: []StateModifier{SetStore(2, NotReporting)}, do: "DeleteVolumeClaim",
+			message: "deleting its volume claim",
+		},
+		"not while another is not well": {noted: noted, pod: longNotReady, other: brieflyNotReady},
+		"its member has gone": {
+			noted: noted, pod: longNotReady, claim: withUID("new"), state: []StateModifier{withoutMember(1)},
+			do: "AddMember", message: "adding PD demo-pd-1 to the members",
+		},
+		"added while another is not well": {
+			noted: noted, pod: longNotReady, claim: withUID("new"), other: brieflyNotReady,
+			state:   []StateModifier{withoutMember(1)},
+			message: "waiting to add PD demo-pd-1: all other PDs must be healthy, and PD demo-pd-2 is not",
+		},
+		"no member, and its volume goes": {
+			pod: longNotReady, claim: terminatingClaim, state: []StateModifier{withoutMember(1)},
+			do: "DeleteVolumeClaim", message: "deleting its volume claim and its pod",
+		},
+		"added": {
+			noted: noted, pod: brieflyNotReady, claim: withUID("new"),
+			state:   []StateModifier{memberNotStarted(1), newMemberID},
+			message: "adding PD demo-pd-1: waiting until it has joined",
+		},
 		"it came back":                   {noted: noted},
 		"it came back with its old data": {noted: noted, claim: withUID("new")},
 		"PD is unknown":                  {noted: noted, pod: longNotReady, state: []StateModifier{Unreachable}},
@@ -250,7 +306,8 @@ func TestDecideReplacementStep(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			cc := Cluster("demo", Bootstrapped)
-			c := replacementFakes(t, cc, test.noted, test.pod, test.other, test.claim, nil).Observe(cc, PDState(cc, append([]StateModifier{Stores(3)}, test.state...)...))
+			c := replacementFakes(t, cc, test.noted, test.pod, test.other, test.claim, nil).Observe(cc,
+				PDState(cc, append([]StateModifier{Stores(3)}, test.state...)...))
 			step := operation("ReplacePD").Decide(c)
 			if test.message == "" {
 				assert.Nil(t, step)
@@ -286,7 +343,8 @@ func replacementFakes(t *testing.T, c *v1alpha1.CellCluster, noted *desired.PDRe
 	for i := range c.Spec.PD.Replicas {
 		members = append(members, desired.PDMember(c, i))
 	}
-	start, err := desired.StartConfigMap(c, startplan.Membership{State: startplan.ClusterExisting, Members: members}, noted)
+	start, err := desired.StartConfigMap(c, startplan.Membership{State: startplan.ClusterExisting, Members: members},
+		noted)
 	require.NoError(t, err)
 	f.Add(start)
 	if spec != nil {

@@ -45,7 +45,8 @@ func nextRemediation(c *observed.Cluster, when *manager.Conditions) *manager.Ste
 	}
 	if m := missingMember(c); m != nil {
 		return &manager.Step{Member: m,
-			Message: fmt.Sprintf("PD has no leader; waiting for pod %s, which may become the leader: see kubectl describe statefulset %s", m.Name, c.PD.StatefulSet.Name)}
+			Message: fmt.Sprintf("PD has no leader; waiting for pod %s, which may become the leader: "+
+				"see kubectl describe statefulset %s", m.Name, c.PD.StatefulSet.Name)}
 	}
 	serving := readyMembers(c)
 	if 2*len(serving) <= cmp.Or(len(c.PDState.Members), len(c.Object.Status.PD.Members), int(c.PD.Replicas())) {
@@ -53,7 +54,8 @@ func nextRemediation(c *observed.Cluster, when *manager.Conditions) *manager.Ste
 	}
 	if last := unreadyRestartedMember(c); last != nil {
 		return &manager.Step{Member: last,
-			Message: fmt.Sprintf("PD has no leader; waiting until pod %s, which was restarted last, is ready: see kubectl describe pod %s", last.Name, last.Name)}
+			Message: fmt.Sprintf("PD has no leader; waiting until pod %s, which was restarted last, is ready: "+
+				"see kubectl describe pod %s", last.Name, last.Name)}
 	}
 	stableSince := c.PDState.FailedSince
 	var obstacle error
@@ -92,7 +94,8 @@ func nextRemediation(c *observed.Cluster, when *manager.Conditions) *manager.Ste
 // yet; nil if there is none. Whatever prevents that may also affect the next pod.
 func unreadyRestartedMember(c *observed.Cluster) *observed.Member {
 	for _, m := range c.PD.WithPods() {
-		if m.Pod.CreationTimestamp.After(c.PDState.FailedSince) && !observed.IsPodReady(m.Pod) && !observed.HasLostReadiness(m.Pod) {
+		if m.Pod.CreationTimestamp.After(c.PDState.FailedSince) && !observed.IsPodReady(m.Pod) &&
+			!observed.HasLostReadiness(m.Pod) {
 			return m
 		}
 	}
@@ -118,6 +121,7 @@ func runRemediation(ctx context.Context, t *manager.Turn) error {
 	if err := manager.RestartPod(ctx, t.Controls, t.Member); err != nil {
 		return err
 	}
-	t.Controls.Recorder.Eventf(t.Cluster.Object, corev1.EventTypeWarning, v1alpha1.ReasonRepairing, "Restarted pod %s because PD had a quorum but no leader", t.Member.Name)
+	t.Controls.Recorder.Eventf(t.Cluster.Object, corev1.EventTypeWarning, v1alpha1.ReasonRepairing,
+		"Restarted pod %s because PD had a quorum but no leader", t.Member.Name)
 	return nil
 }

@@ -61,7 +61,10 @@ func (m *MemberManager) Problems(c *observed.Cluster) manager.Result {
 }
 
 // applyMembership writes the membership with which PDs start, and which of them is being replaced.
-func applyMembership(ctx context.Context, controls *control.Controls, c *observed.Cluster, replicas int32, replacement *desired.PDReplacement) error {
+func applyMembership(
+	ctx context.Context, controls *control.Controls, c *observed.Cluster, replicas int32,
+	replacement *desired.PDReplacement,
+) error {
 	want, err := desired.StartConfigMap(c.Object, DecideMembership(c, replicas), replacement)
 	if err != nil {
 		return err
@@ -70,7 +73,9 @@ func applyMembership(ctx context.Context, controls *control.Controls, c *observe
 	return err
 }
 
-func (m *MemberManager) applyStatefulSet(ctx context.Context, c *observed.Cluster, replicas int32, r *manager.Result) error {
+func (m *MemberManager) applyStatefulSet(
+	ctx context.Context, c *observed.Cluster, replicas int32, r *manager.Result,
+) error {
 	want, err := desired.PDStatefulSet(c.Object, replicas, c.LauncherImage)
 	if err != nil {
 		return err
@@ -99,7 +104,8 @@ func reportPD(r *manager.Result, c *observed.Cluster) {
 	reportNotReadyPDs(r, c)
 	reportRefusedReplacement(r, c)
 	if want := c.Object.Spec.PD.Replicas; c.PD.Replicas() > 0 && !c.IsBootstrapped() && c.PD.Replicas() != want {
-		r.AddProblem(v1alpha1.ReasonWaitingForPD, "spec.pd.replicas is now %d, but the cluster was created with %d PDs, and their number can only change once it has started; "+
+		r.AddProblem(v1alpha1.ReasonWaitingForPD, "spec.pd.replicas is now %d, but the cluster was created with %d "+
+			"PDs, and their number can only change once it has started; "+
 			"if it cannot start, delete it with its volume claims and create it again", want, c.PD.Replicas())
 	}
 	why, grace := c.CheckPD(), unavailableGracePeriod

@@ -100,7 +100,8 @@ func TestSinglePDIsRefused(t *testing.T) {
 		c.Spec.PD.Replicas = 1
 		result := r.sync(t, c, state)
 		if refused {
-			requireCause(t, result.Problems, v1alpha1.ReasonInvalidSpec, "spec.pd.replicas is 1, but PD cannot shrink to a single member")
+			requireCause(t, result.Problems, v1alpha1.ReasonInvalidSpec,
+				"spec.pd.replicas is 1, but PD cannot shrink to a single member")
 		} else {
 			assert.Empty(t, result.Problems)
 		}
@@ -122,12 +123,27 @@ func TestReportPD(t *testing.T) {
 		message        string
 		looksAgainSoon bool
 	}{
-		"all is well":                       {old, PDState(old, Stores(3)), "", "", "", false},
-		"a new PD without a leader":         {fresh, nil, v1alpha1.ReasonWaitingForPD, "", "waiting for PD to have a quorum and a leader: PD has not answered yet", false},
-		"a new PD that does not answer":     {fresh, PDState(fresh, Unreachable), v1alpha1.ReasonWaitingForPD, "", "connection refused", false},
-		"an operator that has just started": {old, nil, v1alpha1.ReasonWaitingForPD, "", "waiting for PD to have a leader", true},
-		"an election":                       {old, PDState(old, Stores(3), failing(7*time.Second)), v1alpha1.ReasonWaitingForPD, "", "waiting for PD to have a leader", true},
-		"an outage":                         {old, PDState(old, Stores(3), failing(time.Minute)), "", v1alpha1.ReasonPDUnknown, "connection refused", false},
+		"all is well": {cluster: old, state: PDState(old, Stores(3))},
+		"a new PD without a leader": {
+			cluster: fresh, wait: v1alpha1.ReasonWaitingForPD,
+			message: "waiting for PD to have a quorum and a leader: PD has not answered yet",
+		},
+		"a new PD that does not answer": {
+			cluster: fresh, state: PDState(fresh, Unreachable), wait: v1alpha1.ReasonWaitingForPD,
+			message: "connection refused",
+		},
+		"an operator that has just started": {
+			cluster: old, wait: v1alpha1.ReasonWaitingForPD, message: "waiting for PD to have a leader",
+			looksAgainSoon: true,
+		},
+		"an election": {
+			cluster: old, state: PDState(old, Stores(3), failing(7*time.Second)), wait: v1alpha1.ReasonWaitingForPD,
+			message: "waiting for PD to have a leader", looksAgainSoon: true,
+		},
+		"an outage": {
+			cluster: old, state: PDState(old, Stores(3), failing(time.Minute)), problem: v1alpha1.ReasonPDUnknown,
+			message: "connection refused",
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -157,7 +173,9 @@ func requireCause(t *testing.T, causes []manager.Cause, reason, message string) 
 
 func TestReportNameConflict(t *testing.T) {
 	r, c := newFixture(NewFakeDependencies()), Cluster("demo")
-	r.Services.SetError(controltest.Apply, &control.ConflictError{Kind: "Service", Name: "demo-pd-peer", Cause: "it has no owner"})
+	r.Services.SetError(controltest.Apply, &control.ConflictError{
+		Kind: "Service", Name: "demo-pd-peer", Cause: "it has no owner",
+	})
 	result, err := r.manager.Sync(t.Context(), r.Observe(c, nil))
 	require.Error(t, err)
 	requireCause(t, result.Problems, v1alpha1.ReasonNameConflict, "Service demo-pd-peer exists")
@@ -167,7 +185,8 @@ func TestMissingStorageClass(t *testing.T) {
 	c := Cluster("demo", func(c *v1alpha1.CellCluster) { c.Spec.PD.StorageClassName = new("fast") })
 	r := newFixture(NewFakeDependencies())
 	result := r.sync(t, c, nil)
-	requireCause(t, result.Problems, v1alpha1.ReasonWaitingForVolume, `spec.pd.storageClassName: StorageClass "fast" does not exist`)
+	requireCause(t, result.Problems, v1alpha1.ReasonWaitingForVolume,
+		`spec.pd.storageClassName: StorageClass "fast" does not exist`)
 	r.Add(StorageClass("fast"))
 	assert.Empty(t, r.sync(t, c, nil).Problems)
 }
@@ -180,9 +199,15 @@ func TestFailingWrites(t *testing.T) {
 		want []string
 	}{
 		"the membership": {func(f *FakeDependencies) { f.ConfigMaps.SetError(controltest.Apply, refused) },
-			[]string{"apply Service demo-pd-peer", "apply Service demo-pd", "apply PodDisruptionBudget demo-pd", "apply StatefulSet demo-pd"}},
+			[]string{
+				"apply Service demo-pd-peer", "apply Service demo-pd", "apply PodDisruptionBudget demo-pd",
+				"apply StatefulSet demo-pd",
+			}},
 		"the set": {func(f *FakeDependencies) { f.StatefulSets.SetError(controltest.Apply, refused) },
-			[]string{"apply Service demo-pd-peer", "apply Service demo-pd", "apply PodDisruptionBudget demo-pd", "apply ConfigMap demo-start"}},
+			[]string{
+				"apply Service demo-pd-peer", "apply Service demo-pd", "apply PodDisruptionBudget demo-pd",
+				"apply ConfigMap demo-start",
+			}},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -218,7 +218,8 @@ func addWaitingMember(ctx context.Context, t *manager.Turn) error {
 func recordMembershipChange(t *manager.Turn, err error, format string) error {
 	t.RetryAfter(membershipCooldown)
 	switch {
-	case errors.Is(err, pdapi.ErrUnhealthyCluster), errors.Is(err, pdapi.ErrMemberExists), errors.Is(err, pdapi.ErrNotFound):
+	case errors.Is(err, pdapi.ErrUnhealthyCluster), errors.Is(err, pdapi.ErrMemberExists),
+		errors.Is(err, pdapi.ErrNotFound):
 		return nil
 	case err != nil:
 		return fmt.Errorf("change PD's membership: %w", err)

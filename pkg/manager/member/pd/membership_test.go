@@ -18,7 +18,9 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi/pdstate"
 )
 
-func newJoin(t *testing.T, c *v1alpha1.CellCluster, state startplan.ClusterState, ordinals ...int32) startplan.Membership {
+func newJoin(
+	t *testing.T, c *v1alpha1.CellCluster, state startplan.ClusterState, ordinals ...int32,
+) startplan.Membership {
 	t.Helper()
 	j := startplan.Membership{State: state}
 	for _, i := range ordinals {
@@ -35,11 +37,18 @@ func TestDecideMembership(t *testing.T) {
 		state   *pdstate.Snapshot
 		want    startplan.Membership
 	}{
-		"a new cluster":                    {fresh, nil, newJoin(t, fresh, startplan.ClusterNew, 0, 1, 2)},
-		"bootstrapped, not yet remembered": {fresh, PDState(fresh, Stores(1)), newJoin(t, fresh, startplan.ClusterNew, 0, 1, 2)},
-		"bootstrapped":                     {old, PDState(old, Stores(3)), newJoin(t, old, startplan.ClusterExisting, 0, 1, 2)},
-		"nothing is known from PD":         {old, nil, newJoin(t, old, startplan.ClusterExisting, 0, 1, 2)},
-		"another PD comes next":            {growing, PDState(old, Stores(3)), newJoin(t, old, startplan.ClusterExisting, 0, 1, 2, 3)},
+		"a new cluster": {cluster: fresh, want: newJoin(t, fresh, startplan.ClusterNew, 0, 1, 2)},
+		"bootstrapped, not yet remembered": {
+			cluster: fresh, state: PDState(fresh, Stores(1)), want: newJoin(t, fresh, startplan.ClusterNew, 0, 1, 2),
+		},
+		"bootstrapped": {
+			cluster: old, state: PDState(old, Stores(3)), want: newJoin(t, old, startplan.ClusterExisting, 0, 1, 2),
+		},
+		"nothing is known from PD": {cluster: old, want: newJoin(t, old, startplan.ClusterExisting, 0, 1, 2)},
+		"another PD comes next": {
+			cluster: growing, state: PDState(old, Stores(3)),
+			want: newJoin(t, old, startplan.ClusterExisting, 0, 1, 2, 3),
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -63,18 +72,29 @@ func TestDecideReplicas(t *testing.T) {
 		add     func(*FakeDependencies)
 		want    int32
 	}{
-		"a new cluster":                        {fresh, func(*FakeDependencies) {}, 3},
-		"as the set has":                       {old, set(old, 5), 5},
-		"as the set has, before the bootstrap": {fresh, set(fresh, 1), 1},
-		"a set that is gone comes back with its pods": {old, func(f *FakeDependencies) {
-			f.Add(Pod(old, naming.PD, 0), Pod(old, naming.PD, 4))
-		}, 5},
-		"a set that is gone comes back with its claims": {old, func(f *FakeDependencies) {
-			f.Add(Claim(old, naming.PD, 1), Claim(old, naming.PD, 6, Retired))
-		}, 2},
-		"a set that was scaled to nothing before the bootstrap":                  {fresh, set(fresh, 0), 3},
-		"a set that was scaled to nothing before the bootstrap, over old claims": {fresh, func(f *FakeDependencies) { set(fresh, 0)(f); f.Add(Claim(fresh, naming.PD, 4)) }, 5},
-		"a set that is gone with all it had":                                     {old, func(*FakeDependencies) {}, 3},
+		"a new cluster":                        {cluster: fresh, add: func(*FakeDependencies) {}, want: 3},
+		"as the set has":                       {cluster: old, add: set(old, 5), want: 5},
+		"as the set has, before the bootstrap": {cluster: fresh, add: set(fresh, 1), want: 1},
+		"a set that is gone comes back with its pods": {
+			cluster: old,
+			add: func(f *FakeDependencies) {
+				f.Add(Pod(old, naming.PD, 0), Pod(old, naming.PD, 4))
+			},
+			want: 5,
+		},
+		"a set that is gone comes back with its claims": {
+			cluster: old,
+			add: func(f *FakeDependencies) {
+				f.Add(Claim(old, naming.PD, 1), Claim(old, naming.PD, 6, Retired))
+			},
+			want: 2,
+		},
+		"a set that was scaled to nothing before the bootstrap": {cluster: fresh, add: set(fresh, 0), want: 3},
+		"a set that was scaled to nothing before the bootstrap, over old claims": {
+			cluster: fresh, add: func(f *FakeDependencies) { set(fresh, 0)(f); f.Add(Claim(fresh, naming.PD, 4)) },
+			want: 5,
+		},
+		"a set that is gone with all it had": {cluster: old, add: func(*FakeDependencies) {}, want: 3},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

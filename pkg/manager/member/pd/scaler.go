@@ -71,7 +71,8 @@ func nextChange(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 	case why != nil:
 		return newStep(nil, "", "waiting to change the number of PDs from %d to %d", have, want).BlockedBy(why)
 	case want < have:
-		return newStep(last, removePod, "changing the number of PDs from %d to %d: removing pod %s", have, want, last.Name)
+		return newStep(last, removePod, "changing the number of PDs from %d to %d: removing pod %s", have,
+			want, last.Name)
 	}
 	return newStep(next, addPod, "changing the number of PDs from %d to %d: adding pod %s", have, want, next.Name)
 }
@@ -84,7 +85,8 @@ func nextChangeInProgress(c *observed.Cluster, _ *manager.Conditions) *manager.S
 // reportRefusedShrink reports that PD does not shrink to a single member.
 func reportRefusedShrink(r *manager.Result, c *observed.Cluster) {
 	if want := c.Object.Spec.PD.Replicas; c.IsBootstrapped() && areMembersKnown(c) && want < wantedReplicas(c) {
-		r.AddProblem(v1alpha1.ReasonInvalidSpec, "spec.pd.replicas is %d, but PD cannot shrink to a single member: the last two need each other to remove one; set it to %d",
+		r.AddProblem(v1alpha1.ReasonInvalidSpec, "spec.pd.replicas is %d, but PD cannot shrink to a single member: "+
+			"the last two need each other to remove one; set it to %d",
 			want, minFaultTolerant)
 	}
 }

@@ -78,43 +78,99 @@ func TestDecideChange(t *testing.T) {
 		"out: first a pod": {have: 3, want: 5, do: "AddPod", target: "demo-pd-3",
 			message: "changing the number of PDs from 3 to 5: adding pod demo-pd-3"},
 		"out: not with a removed PD's volume": {have: 3, want: 5, stand: claim(3, Retired), target: "-",
-			message: "waiting to change the number of PDs from 3 to 5: volume claim data-demo-pd-3 of a removed PD must be deleted first"},
-		"out: the pod must run": {have: 4, want: 5, stand: pod(3, Unschedulable("no room")), members: []StateModifier{listMembers(nil, 0, 1, 2)}, target: "demo-pd-3", begun: true,
-			message: "waiting to add PD demo-pd-3: its pod has not been running for 10s yet"},
-		"out: and for a while": {have: 4, want: 5, stand: pod(3, Age(8*time.Second), Running), members: []StateModifier{listMembers(nil, 0, 1, 2)}, target: "demo-pd-3", begun: true,
-			message: "its pod has not been running for 10s yet"},
-		"out: then the member": {have: 4, want: 5, stand: pod(3, Age(time.Minute), Running), members: []StateModifier{listMembers(nil, 0, 1, 2)}, do: "AddMember", target: "demo-pd-3", begun: true,
-			message: "adding PD demo-pd-3 to the members"},
-		"out: not while another is not healthy": {have: 4, want: 5, stand: func(f *FakeDependencies) { pod(3, Age(time.Minute), Running)(f); pod(1, Running)(f) },
-			members: []StateModifier{listMembers(nil, 0, 1, 2)}, target: "demo-pd-3", begun: true, message: "waiting to add PD demo-pd-3: all other PDs must be healthy, and PD demo-pd-1 is not"},
-		"out: then it joins": {have: 4, want: 5, members: []StateModifier{listMembers(unstarted, 0, 1, 2, 3)}, target: "demo-pd-3", begun: true,
-			message: "adding PD demo-pd-3: waiting until it has joined"},
+			message: "waiting to change the number of PDs from 3 to 5: volume claim data-demo-pd-3 of a removed PD " +
+				"must be deleted first"},
+		"out: the pod must run": {
+			have: 4, want: 5, stand: pod(3, Unschedulable("no room")),
+			members: []StateModifier{listMembers(nil, 0, 1, 2)}, target: "demo-pd-3", begun: true,
+			message: "waiting to add PD demo-pd-3: its pod has not been running for 10s yet",
+		},
+		"out: and for a while": {
+			have: 4, want: 5, stand: pod(3, Age(8*time.Second), Running),
+			members: []StateModifier{listMembers(nil, 0, 1, 2)}, target: "demo-pd-3", begun: true,
+			message: "its pod has not been running for 10s yet",
+		},
+		"out: then the member": {
+			have: 4, want: 5, stand: pod(3, Age(time.Minute), Running),
+			members: []StateModifier{listMembers(nil, 0, 1, 2)}, do: "AddMember", target: "demo-pd-3", begun: true,
+			message: "adding PD demo-pd-3 to the members",
+		},
+		"out: not while another is not healthy": {
+			have: 4, want: 5,
+			stand:   func(f *FakeDependencies) { pod(3, Age(time.Minute), Running)(f); pod(1, Running)(f) },
+			members: []StateModifier{listMembers(nil, 0, 1, 2)}, target: "demo-pd-3", begun: true,
+			message: "waiting to add PD demo-pd-3: all other PDs must be healthy, and PD demo-pd-1 is not",
+		},
+		"out: then it joins": {
+			have: 4, want: 5, members: []StateModifier{listMembers(unstarted, 0, 1, 2, 3)}, target: "demo-pd-3",
+			begun:   true,
+			message: "adding PD demo-pd-3: waiting until it has joined",
+		},
 		"out: then the next": {have: 4, want: 5, do: "AddPod", target: "demo-pd-4"},
-		"out, reverted before the member": {have: 4, want: 3, stand: pod(3, Running), members: []StateModifier{listMembers(nil, 0, 1, 2)}, do: "RemovePod", target: "demo-pd-3", begun: true,
-			message: "removing pod demo-pd-3, whose PD has not joined and is no longer wanted"},
-		"out, reverted before it joins": {have: 4, want: 3, stand: pod(3, Running), members: []StateModifier{listMembers(unstarted, 0, 1, 2, 3)}, do: "RemovePod", target: "demo-pd-3", begun: true},
-		"out, reverted, and its pod is gone": {have: 3, want: 3, members: []StateModifier{listMembers(unstarted, 0, 1, 2, 3)}, do: "RemoveMember", target: "demo-pd-3", begun: true,
-			message: "removing PD demo-pd-3, which has stopped, from the members"},
+		"out, reverted before the member": {
+			have: 4, want: 3, stand: pod(3, Running), members: []StateModifier{listMembers(nil, 0, 1, 2)},
+			do: "RemovePod", target: "demo-pd-3", begun: true,
+			message: "removing pod demo-pd-3, whose PD has not joined and is no longer wanted",
+		},
+		"out, reverted before it joins": {
+			have: 4, want: 3, stand: pod(3, Running), members: []StateModifier{listMembers(unstarted, 0, 1, 2, 3)},
+			do: "RemovePod", target: "demo-pd-3", begun: true,
+		},
+		"out, reverted, and its pod is gone": {
+			have: 3, want: 3, members: []StateModifier{listMembers(unstarted, 0, 1, 2, 3)}, do: "RemoveMember",
+			target: "demo-pd-3", begun: true,
+			message: "removing PD demo-pd-3, which has stopped, from the members",
+		},
 
-		"in: first the pod": {have: 5, want: 3, do: "RemovePod", target: "demo-pd-4", message: "changing the number of PDs from 5 to 3: removing pod demo-pd-4"},
-		"in: the pod must end": {have: 4, want: 3, stand: pod(4, Ready, Terminating), members: []StateModifier{listMembers(nil, 0, 1, 2, 3, 4)}, target: "demo-pd-4", begun: true,
-			message: "removing PD demo-pd-4: waiting until its pod has ended"},
-		"in: then the member": {have: 4, want: 3, stand: claim(4), members: []StateModifier{listMembers(nil, 0, 1, 2, 3, 4)}, do: "RemoveMember", target: "demo-pd-4", begun: true},
-		"in: then the next":   {have: 4, want: 3, do: "RemovePod", target: "demo-pd-3"},
-		"in, reverted after the pod": {have: 4, want: 5, stand: claim(4), members: []StateModifier{listMembers(nil, 0, 1, 2, 3, 4)}, do: "AddPod", target: "demo-pd-4", begun: true,
-			message: "starting PD demo-pd-4 again, which is still a member"},
-		"in, reverted after the pod, without a volume": {have: 4, want: 5, members: []StateModifier{listMembers(nil, 0, 1, 2, 3, 4)}, do: "RemoveMember", target: "demo-pd-4", begun: true},
-		"in, during an election":                       {have: 2, want: 2, stand: claim(2), members: []StateModifier{listMembers(nil, 0, 1, 2), unavailableFor(8 * time.Second)}},
-		"in, and PD has lost its quorum": {have: 2, want: 2, stand: claim(2, Retired), members: []StateModifier{listMembers(nil, 0, 1, 2), unavailableFor(time.Minute)},
-			do: "AddPod", target: "demo-pd-2", begun: true},
+		"in: first the pod": {
+			have: 5, want: 3, do: "RemovePod", target: "demo-pd-4",
+			message: "changing the number of PDs from 5 to 3: removing pod demo-pd-4",
+		},
+		"in: the pod must end": {
+			have: 4, want: 3, stand: pod(4, Ready, Terminating),
+			members: []StateModifier{listMembers(nil, 0, 1, 2, 3, 4)}, target: "demo-pd-4", begun: true,
+			message: "removing PD demo-pd-4: waiting until its pod has ended",
+		},
+		"in: then the member": {
+			have: 4, want: 3, stand: claim(4), members: []StateModifier{listMembers(nil, 0, 1, 2, 3, 4)},
+			do: "RemoveMember", target: "demo-pd-4", begun: true,
+		},
+		"in: then the next": {have: 4, want: 3, do: "RemovePod", target: "demo-pd-3"},
+		"in, reverted after the pod": {
+			have: 4, want: 5, stand: claim(4), members: []StateModifier{listMembers(nil, 0, 1, 2, 3, 4)}, do: "AddPod",
+			target: "demo-pd-4", begun: true,
+			message: "starting PD demo-pd-4 again, which is still a member",
+		},
+		"in, reverted after the pod, without a volume": {
+			have: 4, want: 5, members: []StateModifier{listMembers(nil, 0, 1, 2, 3, 4)}, do: "RemoveMember",
+			target: "demo-pd-4", begun: true,
+		},
+		"in, during an election": {
+			have: 2, want: 2, stand: claim(2),
+			members: []StateModifier{listMembers(nil, 0, 1, 2), unavailableFor(8 * time.Second)},
+		},
+		"in, and PD has lost its quorum": {
+			have: 2, want: 2, stand: claim(2, Retired),
+			members: []StateModifier{listMembers(nil, 0, 1, 2), unavailableFor(time.Minute)},
+			do:      "AddPod", target: "demo-pd-2", begun: true,
+		},
 
-		"never to a single one":     {have: 3, want: 1},
-		"as far as it goes":         {have: 5, want: 1, do: "RemovePod", target: "demo-pd-4", message: "from 5 to 3"},
-		"not even from two to one":  {have: 2, want: 1},
-		"nor while one is replaced": {have: 3, want: 1, stand: pod(2, Age(time.Minute), Running), members: []StateModifier{listMembers(nil, 0, 1)}, do: "AddMember", target: "demo-pd-2", begun: true},
+		"never to a single one":    {have: 3, want: 1},
+		"as far as it goes":        {have: 5, want: 1, do: "RemovePod", target: "demo-pd-4", message: "from 5 to 3"},
+		"not even from two to one": {have: 2, want: 1},
+		"nor while one is replaced": {
+			have: 3, want: 1, stand: pod(2, Age(time.Minute), Running),
+			members: []StateModifier{listMembers(nil, 0, 1)}, do: "AddMember", target: "demo-pd-2", begun: true,
+		},
 
-		"not while the cluster is not healthy": {have: 3, want: 5, stand: func(f *FakeDependencies) { modifyPod(f, 1, Running) }, message: "waiting to change the number of PDs from 3 to 5: pod demo-pd-1 is not ready", target: "-"},
-		"not while PD is unknown":              {have: 3, want: 5, members: []StateModifier{Unreachable}, message: "from 3 to 5: PD does not answer", target: "-"},
+		"not while the cluster is not healthy": {
+			have: 3, want: 5, stand: func(f *FakeDependencies) { modifyPod(f, 1, Running) },
+			message: "waiting to change the number of PDs from 3 to 5: pod demo-pd-1 is not ready", target: "-",
+		},
+		"not while PD is unknown": {
+			have: 3, want: 5, members: []StateModifier{Unreachable}, message: "from 3 to 5: PD does not answer",
+			target: "-",
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -262,7 +318,8 @@ func TestScaleIn(t *testing.T) {
 	s.pd.StopMember("demo-pd-3")
 
 	assert.Equal(t, manager.Action("RemoveMember"), s.runStep(t, c).Action)
-	assert.Equal(t, []string{"patch PersistentVolumeClaim data-demo-pd-3"}, s.Writes(), "no new member may use its volume")
+	assert.Equal(t, []string{"patch PersistentVolumeClaim data-demo-pd-3"}, s.Writes(),
+		"no new member may use its volume")
 	assert.Equal(t, []string{"Normal Scaling: Removed demo-pd-3 from PD's members"}, s.Events.All())
 	assert.Len(t, s.pdState(t, c).Members, 3)
 	assert.Nil(t, s.runStep(t, c))
@@ -349,10 +406,15 @@ func TestChangeRefreshesPD(t *testing.T) {
 		change     func(t *testing.T, s *changeFixture)
 		err        string
 	}{
-		"adding, a store has died":            {3, 4, dies, ""},
-		"adding, PD is silent":                {3, 4, func(_ *testing.T, s *changeFixture) { s.pd.SetAllModes(pdsim.Panicking) }, ""},
-		"removing, a store has died":          {4, 3, dies, ""},
-		"removing, another PD is not healthy": {4, 3, func(_ *testing.T, s *changeFixture) { s.pd.SetMode("demo-pd-1", pdsim.Garbage) }, "remove pod demo-pd-3: "},
+		"adding, a store has died": {have: 3, want: 4, change: dies},
+		"adding, PD is silent": {
+			have: 3, want: 4, change: func(_ *testing.T, s *changeFixture) { s.pd.SetAllModes(pdsim.Panicking) },
+		},
+		"removing, a store has died": {have: 4, want: 3, change: dies},
+		"removing, another PD is not healthy": {
+			have: 4, want: 3, change: func(_ *testing.T, s *changeFixture) { s.pd.SetMode("demo-pd-1", pdsim.Garbage) },
+			err: "remove pod demo-pd-3: ",
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -54,8 +54,12 @@ func preventReschedule(f *FakeDependencies, ordinal int32) *FakeDependencies {
 	node := Node("node-x")
 	node.Spec.Unschedulable = true
 	volume := &corev1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("pv-pd-%d", ordinal)}}
-	volume.Spec.NodeAffinity = &corev1.VolumeNodeAffinity{Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
-		MatchExpressions: []corev1.NodeSelectorRequirement{{Key: corev1.LabelHostname, Operator: corev1.NodeSelectorOpIn, Values: []string{"node-x"}}}}}}}
+	volume.Spec.NodeAffinity = &corev1.VolumeNodeAffinity{
+		Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
+			MatchExpressions: []corev1.NodeSelectorRequirement{{
+				Key: corev1.LabelHostname, Operator: corev1.NodeSelectorOpIn, Values: []string{"node-x"},
+			}}}}},
+	}
 	f.Add(node, volume)
 	modifyPod(f, ordinal, OnNode("node-x"), Ready)
 	return f
@@ -63,7 +67,9 @@ func preventReschedule(f *FakeDependencies, ordinal int32) *FakeDependencies {
 
 // terminateClaim marks the claim of a PD as being deleted.
 func terminateClaim(f *FakeDependencies, c *v1alpha1.CellCluster, ordinal int32) *FakeDependencies {
-	f.Add(Claim(c, naming.PD, ordinal, func(p *corev1.PersistentVolumeClaim) { p.DeletionTimestamp = &metav1.Time{Time: Now()} }))
+	f.Add(Claim(c, naming.PD, ordinal, func(p *corev1.PersistentVolumeClaim) {
+		p.DeletionTimestamp = &metav1.Time{Time: Now()}
+	}))
 	return f
 }
 
@@ -79,27 +85,73 @@ func TestDecideUpgrade(t *testing.T) {
 		target  string // "" for no step at all
 		message string
 	}{
-		"nothing to upgrade":            {old, Settled(old), well, "", "", ""},
-		"a new cluster is not upgraded": {Cluster("demo"), withOutdatedPDs(old, 0), well, "", "", ""},
-		"the highest first":             {old, withOutdatedPDs(old, 0, 1, 2), well, "Restart", "demo-pd-2", "pd 0/3 upgraded; restarting pod demo-pd-2"},
-		"then the others":               {old, withOutdatedPDs(old, 0, 1), well, "Restart", "demo-pd-0", "pd 1/3 upgraded; restarting pod demo-pd-0"},
-		"the leader last":               {old, withOutdatedPDs(old, 1), well, "Restart", "demo-pd-1", "pd 2/3 upgraded; restarting pod demo-pd-1"},
-		"not while PD is unknown":       {old, withOutdatedPDs(old, 0), PDState(old, Stores(3), Unreachable), "", "demo-pd-0", "waiting to restart pod demo-pd-0: PD does not answer"},
-		"not while a PD is not ready": {old, func() *FakeDependencies {
-			f := withOutdatedPDs(old, 0)
-			modifyPod(f, 2, Running)
-			return f
-		}(), well, "", "demo-pd-0", "waiting to restart pod demo-pd-0: pod demo-pd-2 is not ready"},
-		"while cells lack replicas, which it may cure": {old, withOutdatedPDs(old, 0), PDState(old, Stores(3), ledByPD(1), func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) { s.System.MaxReplicas = 5 }),
-			"Restart", "demo-pd-0", "restarting"},
-		"not one that could not start again": {old, preventReschedule(withOutdatedPDs(old, 0, 2), 2), well, "Restart", "demo-pd-0", "restarting pod demo-pd-0"},
-		"none could start again":             {old, preventReschedule(withOutdatedPDs(old, 2), 2), well, "", "demo-pd-2", "waiting to restart pod demo-pd-2: node node-x is cordoned, and the volume of pod demo-pd-2 is there"},
-		"of two, one loses its volume, and more are wanted": {func() *v1alpha1.CellCluster { c := two.DeepCopy(); c.Spec.PD.Replicas = 3; return c }(),
-			terminateClaim(withOutdatedPDs(two, 1), two, 1), PDState(two, Stores(3), ledByPD(0)), "", "", ""},
-		"of two, one loses its volume":            {two, terminateClaim(withOutdatedPDs(two, 1), two, 1), PDState(two, Stores(3), ledByPD(0)), "", "demo-pd-1", "has been deleted"},
-		"not while a store is silent":             {old, withOutdatedPDs(old, 0), PDState(old, Stores(3), ledByPD(1), SetStore(2, NotReporting)), "", "demo-pd-0", "waiting to restart pod demo-pd-0: store 2 does not report to PD"},
-		"not while a store is on its way":         {old, withOutdatedPDs(old, 0), PDState(old, Stores(3), ledByPD(1), SetStore(2, InState(pdapi.Down))), "", "demo-pd-0", "waiting to restart pod demo-pd-0: store 2 is Down"},
-		"not with the leader unknown to be where": {old, withOutdatedPDs(old, 0), PDState(old, Stores(3), NewlyElectedLeader), "", "demo-pd-0", "waiting to restart pod demo-pd-0: "},
+		"nothing to upgrade":            {cluster: old, fakes: Settled(old), state: well},
+		"a new cluster is not upgraded": {cluster: Cluster("demo"), fakes: withOutdatedPDs(old, 0), state: well},
+		"the highest first": {
+			cluster: old, fakes: withOutdatedPDs(old, 0, 1, 2), state: well, do: "Restart", target: "demo-pd-2",
+			message: "pd 0/3 upgraded; restarting pod demo-pd-2",
+		},
+		"then the others": {
+			cluster: old, fakes: withOutdatedPDs(old, 0, 1), state: well, do: "Restart", target: "demo-pd-0",
+			message: "pd 1/3 upgraded; restarting pod demo-pd-0",
+		},
+		"the leader last": {
+			cluster: old, fakes: withOutdatedPDs(old, 1), state: well, do: "Restart", target: "demo-pd-1",
+			message: "pd 2/3 upgraded; restarting pod demo-pd-1",
+		},
+		"not while PD is unknown": {
+			cluster: old, fakes: withOutdatedPDs(old, 0), state: PDState(old, Stores(3), Unreachable),
+			target: "demo-pd-0", message: "waiting to restart pod demo-pd-0: PD does not answer",
+		},
+		"not while a PD is not ready": {
+			cluster: old,
+			fakes: func() *FakeDependencies {
+				f := withOutdatedPDs(old, 0)
+				modifyPod(f, 2, Running)
+				return f
+			}(),
+			state:   well,
+			target:  "demo-pd-0",
+			message: "waiting to restart pod demo-pd-0: pod demo-pd-2 is not ready",
+		},
+		"while cells lack replicas, which it may cure": {
+			cluster: old, fakes: withOutdatedPDs(old, 0),
+			state: PDState(old, Stores(3), ledByPD(1), func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) {
+				s.System.MaxReplicas = 5
+			}),
+			do: "Restart", target: "demo-pd-0", message: "restarting",
+		},
+		"not one that could not start again": {
+			cluster: old, fakes: preventReschedule(withOutdatedPDs(old, 0, 2), 2), state: well, do: "Restart",
+			target: "demo-pd-0", message: "restarting pod demo-pd-0",
+		},
+		"none could start again": {
+			cluster: old, fakes: preventReschedule(withOutdatedPDs(old, 2), 2), state: well, target: "demo-pd-2",
+			message: "waiting to restart pod demo-pd-2: node node-x is cordoned, " +
+				"and the volume of pod demo-pd-2 is there",
+		},
+		"of two, one loses its volume, and more are wanted": {
+			cluster: func() *v1alpha1.CellCluster { c := two.DeepCopy(); c.Spec.PD.Replicas = 3; return c }(),
+			fakes:   terminateClaim(withOutdatedPDs(two, 1), two, 1), state: PDState(two, Stores(3), ledByPD(0)),
+		},
+		"of two, one loses its volume": {
+			cluster: two, fakes: terminateClaim(withOutdatedPDs(two, 1), two, 1),
+			state: PDState(two, Stores(3), ledByPD(0)), target: "demo-pd-1", message: "has been deleted",
+		},
+		"not while a store is silent": {
+			cluster: old, fakes: withOutdatedPDs(old, 0),
+			state: PDState(old, Stores(3), ledByPD(1), SetStore(2, NotReporting)), target: "demo-pd-0",
+			message: "waiting to restart pod demo-pd-0: store 2 does not report to PD",
+		},
+		"not while a store is on its way": {
+			cluster: old, fakes: withOutdatedPDs(old, 0),
+			state: PDState(old, Stores(3), ledByPD(1), SetStore(2, InState(pdapi.Down))), target: "demo-pd-0",
+			message: "waiting to restart pod demo-pd-0: store 2 is Down",
+		},
+		"not with the leader unknown to be where": {
+			cluster: old, fakes: withOutdatedPDs(old, 0), state: PDState(old, Stores(3), NewlyElectedLeader),
+			target: "demo-pd-0", message: "waiting to restart pod demo-pd-0: ",
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -125,26 +177,41 @@ func TestRunUpgrade(t *testing.T) {
 		writes []string
 		err    string
 	}{
-		"all is well": {func(*testing.T, *fixture) {}, []string{"delete Pod demo-pd-2"}, ""},
-		"a store has died since": {func(t *testing.T, r *fixture) {
-			stores := storeIDs(t, r)
-			r.pd.StopStore(stores[0])
-			require.NoError(t, r.pd.Elect("demo-pd-1"))
-		}, nil, ""},
-		"another PD has died since": {func(_ *testing.T, r *fixture) { r.pd.StopMember("demo-pd-0") }, nil, "check the health of pod demo-pd-0"},
-		"another PD is sick":        {func(_ *testing.T, r *fixture) { r.pd.SetMode("demo-pd-0", pdsim.Garbage) }, nil, "check the health of pod demo-pd-0"},
-		"PD is silent":              {func(_ *testing.T, r *fixture) { r.pd.SetAllModes(pdsim.Panicking) }, nil, ""},
-		"the pod has changed since": {func(_ *testing.T, r *fixture) {
-			modifyPod(r.FakeDependencies, 2, func(p *corev1.Pod) { p.Labels["x"] = "y" })
-		}, nil, "Precondition failed"},
-		"the pod cannot be deleted": {func(_ *testing.T, r *fixture) { r.Pods.SetError(controltest.Delete, errors.New("refused")) }, nil, "refused"},
+		"all is well": {change: func(*testing.T, *fixture) {}, writes: []string{"delete Pod demo-pd-2"}},
+		"a store has died since": {
+			change: func(t *testing.T, r *fixture) {
+				stores := storeIDs(t, r)
+				r.pd.StopStore(stores[0])
+				require.NoError(t, r.pd.Elect("demo-pd-1"))
+			},
+		},
+		"another PD has died since": {
+			change: func(_ *testing.T, r *fixture) { r.pd.StopMember("demo-pd-0") },
+			err:    "check the health of pod demo-pd-0",
+		},
+		"another PD is sick": {
+			change: func(_ *testing.T, r *fixture) { r.pd.SetMode("demo-pd-0", pdsim.Garbage) },
+			err:    "check the health of pod demo-pd-0",
+		},
+		"PD is silent": {change: func(_ *testing.T, r *fixture) { r.pd.SetAllModes(pdsim.Panicking) }},
+		"the pod has changed since": {
+			change: func(_ *testing.T, r *fixture) {
+				modifyPod(r.FakeDependencies, 2, func(p *corev1.Pod) { p.Labels["x"] = "y" })
+			},
+			err: "Precondition failed",
+		},
+		"the pod cannot be deleted": {
+			change: func(_ *testing.T, r *fixture) { r.Pods.SetError(controltest.Delete, errors.New("refused")) },
+			err:    "refused",
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			r := newFixture(withOutdatedPDs(cc, 2))
 			AddStores(t, r.pd, cc, 3)
 			factory := PDFactory(r.pd)
-			u, deps := operation("UpgradePD"), depsWith(r.FakeDependencies, func(*observed.Cluster) pdapi.Client { return factory(r.pd.Endpoints()) })
+			u, deps := operation("UpgradePD"),
+				depsWith(r.FakeDependencies, func(*observed.Cluster) pdapi.Client { return factory(r.pd.Endpoints()) })
 			c := r.Observe(cc, PDState(cc, Stores(3), ledByPD(1)))
 			step := u.Decide(c)
 			require.Equal(t, manager.Action("Restart"), step.Action)
@@ -162,7 +229,8 @@ func TestRunUpgrade(t *testing.T) {
 			if test.writes == nil {
 				assert.Empty(t, r.Events.All())
 			} else {
-				assert.Equal(t, []string{"Normal RollingUpdate: Restarted pod demo-pd-2 with the new spec"}, r.Events.All())
+				assert.Equal(t, []string{"Normal RollingUpdate: Restarted pod demo-pd-2 with the new spec"},
+					r.Events.All())
 			}
 		})
 	}

@@ -80,10 +80,14 @@ func CanStart(c *observed.Cluster) (bool, manager.Cause) {
 	case c.Proxy.Deployment != nil && !c.Proxy.IsSuspended():
 		return true, manager.Cause{}
 	case !c.IsBootstrapped() || !c.AreStoresKnown():
-		return false, manager.Cause{Reason: v1alpha1.ReasonWaitingForStores, Message: "waiting to start proxies: PD or the first store is not available yet"}
+		return false, manager.Cause{
+			Reason:  v1alpha1.ReasonWaitingForStores,
+			Message: "waiting to start proxies: PD or the first store is not available yet",
+		}
 	case len(c.UpStores()) < replicas:
 		return false, manager.Cause{Reason: v1alpha1.ReasonWaitingForStores,
-			Message: fmt.Sprintf("waiting to start proxies until %s: %d of %d stores are up", need, len(c.UpStores()), replicas)}
+			Message: fmt.Sprintf("waiting to start proxies until %s: %d of %d stores are up", need,
+				len(c.UpStores()), replicas)}
 	}
 	return true, manager.Cause{}
 }
@@ -131,12 +135,14 @@ func (m *MemberManager) applyDeployment(ctx context.Context, c *observed.Cluster
 		return err
 	}
 	if live == nil {
-		m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, manager.EventCreated, "Created Deployment %s with %d proxies", want.Name, *replicas)
+		m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, manager.EventCreated,
+			"Created Deployment %s with %d proxies", want.Name, *replicas)
 		return nil
 	}
 	manager.RecordRolloutEvent(c, naming.Proxy, &want.Spec.Template, &live.Spec.Template, m.controls)
 	if have, next := live.Spec.Replicas, cmp.Or(replicas, handOver); next != nil && have != nil && *have != *next {
-		m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonScaling, "Scaled proxies from %d to %d", *have, *next)
+		m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonScaling,
+			"Scaled proxies from %d to %d", *have, *next)
 	}
 	return nil
 }

@@ -36,7 +36,9 @@ func syncOnce(t *testing.T, f *FakeDependencies, c *v1alpha1.CellCluster, state 
 // A proxy needs PD and all cells to start. A running proxy keeps working without them.
 func TestCanStart(t *testing.T) {
 	fresh, old := Cluster("demo"), Cluster("demo", Bootstrapped)
-	five := Cluster("demo", Bootstrapped, func(c *v1alpha1.CellCluster) { c.Spec.PD.Config.MaxReplicas = new(int32(5)) })
+	five := Cluster("demo", Bootstrapped, func(c *v1alpha1.CellCluster) {
+		c.Spec.PD.Config.MaxReplicas = new(int32(5))
+	})
 	running := func() *FakeDependencies {
 		f := NewFakeDependencies()
 		f.ApplyWorkloads(old)
@@ -45,7 +47,9 @@ func TestCanStart(t *testing.T) {
 	volumes := func(n int32) *FakeDependencies {
 		f := NewFakeDependencies()
 		for i := range n {
-			f.Add(Claim(old, naming.Store, i, func(p *corev1.PersistentVolumeClaim) { p.Labels[naming.LabelStoreID] = fmt.Sprint(i + 1) }))
+			f.Add(Claim(old, naming.Store, i, func(p *corev1.PersistentVolumeClaim) {
+				p.Labels[naming.LabelStoreID] = fmt.Sprint(i + 1)
+			}))
 		}
 		return f
 	}
@@ -65,21 +69,59 @@ func TestCanStart(t *testing.T) {
 		start   bool
 		message string
 	}{
-		"a new cluster":                           {fresh, NewFakeDependencies(), nil, false, "waiting to start proxies: PD or the first store is not available yet"},
-		"bootstrapped, not yet recorded":          {fresh, NewFakeDependencies(), PDState(fresh, Stores(3)), false, "waiting to start proxies: PD or the first store is not available yet"},
-		"PD does not answer":                      {old, NewFakeDependencies(), PDState(old, Stores(3), Unreachable), false, "waiting to start proxies: PD or the first store is not available yet"},
-		"PD has just elected":                     {old, NewFakeDependencies(), PDState(old, Stores(3), NewlyElectedLeader), false, "waiting to start proxies: PD or the first store is not available yet"},
-		"one store":                               {old, NewFakeDependencies(), PDState(old, Stores(1)), false, "waiting to start proxies until every cell can have all its replicas: 1 of 3 stores are up"},
-		"one of three is silent":                  {old, NewFakeDependencies(), PDState(old, Stores(3), SetStore(2, NotReporting)), false, "2 of 3 stores are up"},
-		"one of three is on its way":              {old, NewFakeDependencies(), PDState(old, Stores(3), SetStore(2, InState(pdapi.Down))), false, "2 of 3 stores are up"},
-		"three stores":                            {old, NewFakeDependencies(), PDState(old, Stores(3)), true, ""},
-		"three stores for five replicas":          {five, NewFakeDependencies(), PDState(five, Stores(3)), false, "3 of 5 stores are up"},
-		"one of three, after a complete cluster":  {old, volumes(3), PDState(old, Stores(3), SetStore(1, NotReporting), SetStore(2, NotReporting)), false, "every cell can have most of its replicas: 1 of 2 stores are up"},
-		"two of three, after a complete cluster":  {old, volumes(3), PDState(old, Stores(3), SetStore(2, NotReporting)), true, ""},
-		"two of three that never were complete":   {old, volumes(2), PDState(old, Stores(2)), false, "2 of 3 stores are up"},
-		"one of three, after a suspension":        {old, woken(3), PDState(old, Stores(3), SetStore(1, NotReporting), SetStore(2, NotReporting)), false, "1 of 2 stores are up"},
-		"two of three, five replicas from now on": {five, woken(3), PDState(five, Stores(3), SetStore(2, NotReporting)), true, ""},
-		"they run already":                        {old, running(), nil, true, ""},
+		"a new cluster": {
+			cluster: fresh, fakes: NewFakeDependencies(),
+			message: "waiting to start proxies: PD or the first store is not available yet",
+		},
+		"bootstrapped, not yet recorded": {
+			cluster: fresh, fakes: NewFakeDependencies(), state: PDState(fresh, Stores(3)),
+			message: "waiting to start proxies: PD or the first store is not available yet",
+		},
+		"PD does not answer": {
+			cluster: old, fakes: NewFakeDependencies(), state: PDState(old, Stores(3), Unreachable),
+			message: "waiting to start proxies: PD or the first store is not available yet",
+		},
+		"PD has just elected": {
+			cluster: old, fakes: NewFakeDependencies(), state: PDState(old, Stores(3), NewlyElectedLeader),
+			message: "waiting to start proxies: PD or the first store is not available yet",
+		},
+		"one store": {
+			cluster: old, fakes: NewFakeDependencies(), state: PDState(old, Stores(1)),
+			message: "waiting to start proxies until every cell can have all its replicas: 1 of 3 stores are up",
+		},
+		"one of three is silent": {
+			cluster: old, fakes: NewFakeDependencies(), state: PDState(old, Stores(3), SetStore(2, NotReporting)),
+			message: "2 of 3 stores are up",
+		},
+		"one of three is on its way": {
+			cluster: old, fakes: NewFakeDependencies(),
+			state: PDState(old, Stores(3), SetStore(2, InState(pdapi.Down))), message: "2 of 3 stores are up",
+		},
+		"three stores": {cluster: old, fakes: NewFakeDependencies(), state: PDState(old, Stores(3)), start: true},
+		"three stores for five replicas": {
+			cluster: five, fakes: NewFakeDependencies(), state: PDState(five, Stores(3)),
+			message: "3 of 5 stores are up",
+		},
+		"one of three, after a complete cluster": {
+			cluster: old, fakes: volumes(3),
+			state:   PDState(old, Stores(3), SetStore(1, NotReporting), SetStore(2, NotReporting)),
+			message: "every cell can have most of its replicas: 1 of 2 stores are up",
+		},
+		"two of three, after a complete cluster": {
+			cluster: old, fakes: volumes(3), state: PDState(old, Stores(3), SetStore(2, NotReporting)), start: true,
+		},
+		"two of three that never were complete": {
+			cluster: old, fakes: volumes(2), state: PDState(old, Stores(2)), message: "2 of 3 stores are up",
+		},
+		"one of three, after a suspension": {
+			cluster: old, fakes: woken(3),
+			state:   PDState(old, Stores(3), SetStore(1, NotReporting), SetStore(2, NotReporting)),
+			message: "1 of 2 stores are up",
+		},
+		"two of three, five replicas from now on": {
+			cluster: five, fakes: woken(3), state: PDState(five, Stores(3), SetStore(2, NotReporting)), start: true,
+		},
+		"they run already": {cluster: old, fakes: running(), start: true},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -98,14 +140,19 @@ func TestCanStart(t *testing.T) {
 func TestCreateProxies(t *testing.T) {
 	f, c := NewFakeDependencies(), Cluster("demo")
 	r := syncOnce(t, f, c, nil)
-	assert.Equal(t, []string{"apply Service demo-proxy", "apply PodDisruptionBudget demo-proxy"}, f.Writes(), "clients may know the name before there is anybody")
-	assert.Equal(t, []manager.Cause{{Reason: v1alpha1.ReasonWaitingForStores, Message: "waiting to start proxies: PD or the first store is not available yet"}}, r.Waits)
+	assert.Equal(t, []string{"apply Service demo-proxy", "apply PodDisruptionBudget demo-proxy"}, f.Writes(),
+		"clients may know the name before there is anybody")
+	assert.Equal(t, []manager.Cause{{
+		Reason:  v1alpha1.ReasonWaitingForStores,
+		Message: "waiting to start proxies: PD or the first store is not available yet",
+	}}, r.Waits)
 
 	Bootstrapped(c)
 	r = syncOnce(t, f, c, PDState(c, Stores(3)))
 	assert.Equal(t, []string{"apply Deployment demo-proxy"}, f.Writes())
 	assert.Equal(t, []string{"Normal Created: Created Deployment demo-proxy with 2 proxies"}, f.Events.All())
-	assert.Equal(t, []manager.Cause{{Reason: v1alpha1.ReasonWaitingForPods, Message: "0 of 2 proxy pods are ready"}}, r.Waits)
+	assert.Equal(t, []manager.Cause{{Reason: v1alpha1.ReasonWaitingForPods, Message: "0 of 2 proxy pods are ready"}},
+		r.Waits)
 
 	syncOnce(t, f, c, PDState(c, Stores(3)))
 	assert.Empty(t, f.Writes())
@@ -128,8 +175,14 @@ func TestChangesRecordEvents(t *testing.T) {
 		change func(f *FakeDependencies, c *v1alpha1.CellCluster)
 		want   []string
 	}{
-		"another number": {func(_ *FakeDependencies, c *v1alpha1.CellCluster) { c.Spec.Proxy.Replicas = new(int32(5)) }, []string{"Normal Scaling: Scaled proxies from 2 to 5"}},
-		"another image":  {func(_ *FakeDependencies, c *v1alpha1.CellCluster) { c.Spec.Proxy.Image = "proxy:2" }, []string{"Normal RollingUpdate: Started rolling out the new proxy spec"}},
+		"another number": {
+			func(_ *FakeDependencies, c *v1alpha1.CellCluster) { c.Spec.Proxy.Replicas = new(int32(5)) },
+			[]string{"Normal Scaling: Scaled proxies from 2 to 5"},
+		},
+		"another image": {
+			func(_ *FakeDependencies, c *v1alpha1.CellCluster) { c.Spec.Proxy.Image = "proxy:2" },
+			[]string{"Normal RollingUpdate: Started rolling out the new proxy spec"},
+		},
 		"a Service that is gone": {func(f *FakeDependencies, _ *v1alpha1.CellCluster) {
 			f.Services.Remove(f.Services.Get(Namespace, "demo-proxy"))
 		},
@@ -138,7 +191,10 @@ func TestChangesRecordEvents(t *testing.T) {
 			f.Budgets.Remove(f.Budgets.Get(Namespace, "demo-proxy"))
 		},
 			[]string{"Normal Applied: Updated PodDisruptionBudget demo-proxy to match the spec"}},
-		"autoscaling": {func(_ *FakeDependencies, c *v1alpha1.CellCluster) { withAutoscaling(c) }, []string{"Normal Scaling: Configured HorizontalPodAutoscaler demo-proxy for 1 to 8 proxies"}},
+		"autoscaling": {
+			func(_ *FakeDependencies, c *v1alpha1.CellCluster) { withAutoscaling(c) },
+			[]string{"Normal Scaling: Configured HorizontalPodAutoscaler demo-proxy for 1 to 8 proxies"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := Cluster("demo", Bootstrapped)
@@ -160,14 +216,15 @@ func TestScaleProxies(t *testing.T) {
 	r := syncOnce(t, f, c, PDState(c, Stores(3)))
 	assert.Equal(t, []string{"apply Deployment demo-proxy"}, f.Writes())
 	assert.EqualValues(t, 5, *f.Deployments.Get("ns", "demo-proxy").Spec.Replicas)
-	assert.Equal(t, []manager.Cause{{Reason: v1alpha1.ReasonWaitingForPods, Message: "2 of 5 proxy pods are ready"}}, r.Waits)
+	assert.Equal(t, []manager.Cause{{Reason: v1alpha1.ReasonWaitingForPods, Message: "2 of 5 proxy pods are ready"}},
+		r.Waits)
 	c.Spec.Proxy.Replicas = new(int32(0))
 	assert.Empty(t, syncOnce(t, f, c, PDState(c, Stores(3))).Waits)
 	assert.EqualValues(t, 0, *f.Deployments.Get("ns", "demo-proxy").Spec.Replicas)
 }
 
-// While updates are held back, proxies keep their spec, but not their number. A broken one gets the new spec only if that
-// replaces no proxy that works.
+// While updates are held back, proxies keep their spec, but not their number. A broken one gets the new spec only if
+// that replaces no proxy that works.
 func TestHeldUpdates(t *testing.T) {
 	c := Cluster("demo", Bootstrapped)
 	f := Settled(c)
@@ -209,7 +266,9 @@ func TestReportProblems(t *testing.T) {
 	t.Run("a foreign object has the name", func(t *testing.T) {
 		f := Settled(c)
 		f.Deployments.Remove(f.Deployments.Get("ns", "demo-proxy"))
-		f.Deployments.SetError(controltest.Apply, &control.ConflictError{Kind: "Deployment", Name: "demo-proxy", Cause: "it has no owner"})
+		f.Deployments.SetError(controltest.Apply, &control.ConflictError{
+			Kind: "Deployment", Name: "demo-proxy", Cause: "it has no owner",
+		})
 		r, err := proxy.NewMemberManager(f.Controls).Sync(t.Context(), f.Observe(c, PDState(c, Stores(3))))
 		require.Error(t, err)
 		require.Len(t, r.Problems, 1)

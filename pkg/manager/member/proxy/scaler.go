@@ -49,7 +49,8 @@ func (s Scaler) SyncAutoscaler(ctx context.Context, c *observed.Cluster) error {
 		changed, err := s.controls.HPAControl.Apply(ctx, want, live)
 		if changed {
 			s.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonScaling,
-				"Configured HorizontalPodAutoscaler %s for %d to %d proxies", want.Name, *want.Spec.MinReplicas, want.Spec.MaxReplicas)
+				"Configured HorizontalPodAutoscaler %s for %d to %d proxies", want.Name, *want.Spec.MinReplicas,
+				want.Spec.MaxReplicas)
 		}
 		return err
 	case live != nil && live.DeletionTimestamp == nil:

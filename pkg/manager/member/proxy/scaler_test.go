@@ -34,7 +34,9 @@ func handOverToAutoscaler(f *FakeDependencies, replicas int32) {
 
 func TestDecideReplicas(t *testing.T) {
 	fixed, scaled := Cluster("demo", Bootstrapped), Cluster("demo", Bootstrapped, withAutoscaling)
-	none := Cluster("demo", Bootstrapped, withAutoscaling, func(c *v1alpha1.CellCluster) { c.Spec.Proxy.Replicas = new(int32(0)) })
+	none := Cluster("demo", Bootstrapped, withAutoscaling, func(c *v1alpha1.CellCluster) {
+		c.Spec.Proxy.Replicas = new(int32(0))
+	})
 	others := Cluster("demo", Bootstrapped, func(c *v1alpha1.CellCluster) { c.Spec.Proxy.Replicas = nil })
 	tests := map[string]struct {
 		cluster  *v1alpha1.CellCluster
@@ -42,18 +44,47 @@ func TestDecideReplicas(t *testing.T) {
 		want     *int32
 		handOver *int32
 	}{
-		"the spec's":                                 {fixed, func() *FakeDependencies { return Settled(fixed) }, new(int32(2)), nil},
-		"the spec's, before there are any":           {fixed, func() *FakeDependencies { return NewFakeDependencies() }, new(int32(2)), nil},
-		"autoscaled ones begin with the spec's":      {scaled, func() *FakeDependencies { return NewFakeDependencies() }, new(int32(2)), nil},
-		"the number is handed over first":            {scaled, func() *FakeDependencies { return Settled(fixed) }, nil, new(int32(2))},
-		"then it is the autoscaler's":                {scaled, func() *FakeDependencies { f := Settled(fixed); handOverToAutoscaler(f, 7); return f }, nil, nil},
-		"an autoscaler does not begin with none":     {none, func() *FakeDependencies { return NewFakeDependencies() }, new(int32(1)), nil},
-		"none are too few for it to begin":           {scaled, func() *FakeDependencies { f := Settled(fixed); handOverToAutoscaler(f, 0); return f }, nil, new(int32(1))},
-		"nobody names one: some to begin with":       {others, func() *FakeDependencies { return NewFakeDependencies() }, new(int32(2)), nil},
-		"nobody names one: what there are":           {others, func() *FakeDependencies { return Settled(fixed) }, nil, new(int32(2))},
-		"nobody names one: whoever scales them":      {others, func() *FakeDependencies { f := Settled(fixed); handOverToAutoscaler(f, 7); return f }, nil, nil},
-		"nobody names one: none are as good":         {others, func() *FakeDependencies { f := Settled(fixed); handOverToAutoscaler(f, 0); return f }, nil, nil},
-		"without an autoscaler the spec's once more": {fixed, func() *FakeDependencies { f := Settled(fixed); handOverToAutoscaler(f, 7); return f }, new(int32(2)), nil},
+		"the spec's": {cluster: fixed, fakes: func() *FakeDependencies { return Settled(fixed) }, want: new(int32(2))},
+		"the spec's, before there are any": {
+			cluster: fixed, fakes: func() *FakeDependencies { return NewFakeDependencies() }, want: new(int32(2)),
+		},
+		"autoscaled ones begin with the spec's": {
+			cluster: scaled, fakes: func() *FakeDependencies { return NewFakeDependencies() }, want: new(int32(2)),
+		},
+		"the number is handed over first": {
+			cluster: scaled, fakes: func() *FakeDependencies { return Settled(fixed) }, handOver: new(int32(2)),
+		},
+		"then it is the autoscaler's": {
+			cluster: scaled,
+			fakes:   func() *FakeDependencies { f := Settled(fixed); handOverToAutoscaler(f, 7); return f },
+		},
+		"an autoscaler does not begin with none": {
+			cluster: none, fakes: func() *FakeDependencies { return NewFakeDependencies() }, want: new(int32(1)),
+		},
+		"none are too few for it to begin": {
+			cluster:  scaled,
+			fakes:    func() *FakeDependencies { f := Settled(fixed); handOverToAutoscaler(f, 0); return f },
+			handOver: new(int32(1)),
+		},
+		"nobody names one: some to begin with": {
+			cluster: others, fakes: func() *FakeDependencies { return NewFakeDependencies() }, want: new(int32(2)),
+		},
+		"nobody names one: what there are": {
+			cluster: others, fakes: func() *FakeDependencies { return Settled(fixed) }, handOver: new(int32(2)),
+		},
+		"nobody names one: whoever scales them": {
+			cluster: others,
+			fakes:   func() *FakeDependencies { f := Settled(fixed); handOverToAutoscaler(f, 7); return f },
+		},
+		"nobody names one: none are as good": {
+			cluster: others,
+			fakes:   func() *FakeDependencies { f := Settled(fixed); handOverToAutoscaler(f, 0); return f },
+		},
+		"without an autoscaler the spec's once more": {
+			cluster: fixed,
+			fakes:   func() *FakeDependencies { f := Settled(fixed); handOverToAutoscaler(f, 7); return f },
+			want:    new(int32(2)),
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -70,7 +101,10 @@ func TestAutoscalerLifecycle(t *testing.T) {
 	f := Settled(c)
 	withAutoscaling(c)
 	syncOnce(t, f, c, PDState(c, Stores(3)))
-	assert.Equal(t, []string{"keep replicas of Deployment demo-proxy", "apply Deployment demo-proxy", "apply HorizontalPodAutoscaler demo-proxy"}, f.Writes(),
+	assert.Equal(t, []string{
+		"keep replicas of Deployment demo-proxy", "apply Deployment demo-proxy",
+		"apply HorizontalPodAutoscaler demo-proxy",
+	}, f.Writes(),
 		"the number is kept before it is no longer asked for")
 	assert.Equal(t, new(int32(2)), f.Deployments.Get(Namespace, "demo-proxy").Spec.Replicas, "the number survives")
 	assert.EqualValues(t, 8, f.Autoscalers.Get(Namespace, "demo-proxy").Spec.MaxReplicas)
@@ -86,7 +120,9 @@ func TestAutoscalerLifecycle(t *testing.T) {
 	syncOnce(t, f, c, PDState(c, Stores(3)))
 	assert.Equal(t, []string{"apply Deployment demo-proxy", "delete HorizontalPodAutoscaler demo-proxy"}, f.Writes())
 	assert.EqualValues(t, 2, *f.Deployments.Get(Namespace, "demo-proxy").Spec.Replicas)
-	assert.Equal(t, []string{"Normal Scaling: Deleted HorizontalPodAutoscaler demo-proxy, since spec.proxy.autoscaling is no longer set"}, f.Events.All())
+	assert.Equal(t, []string{
+		"Normal Scaling: Deleted HorizontalPodAutoscaler demo-proxy, since spec.proxy.autoscaling is no longer set",
+	}, f.Events.All())
 
 	syncOnce(t, f, c, PDState(c, Stores(3)))
 	assert.Empty(t, f.Writes())
@@ -110,20 +146,37 @@ func TestShouldHoldTemplate(t *testing.T) {
 		stand  func(*FakeDependencies, *v1alpha1.CellCluster)
 		hold   bool
 	}{
-		"nothing changes": {func(*v1alpha1.CellCluster) {}, nil, false},
-		"theirs alone":    {func(c *v1alpha1.CellCluster) { c.Spec.Proxy.Image = "proxy:2" }, nil, false},
-		"not theirs":      {func(c *v1alpha1.CellCluster) { c.Spec.PD.Image = "pd:2" }, nil, false},
-		"PD's too":        {func(c *v1alpha1.CellCluster) { c.Spec.PD.Image, c.Spec.Proxy.Image = "pd:2", "proxy:2" }, nil, true},
-		"the stores' too": {func(c *v1alpha1.CellCluster) { c.Spec.Store.Image, c.Spec.Proxy.Image = "store:2", "proxy:2" }, nil, true},
-		"the last store is behind": {func(c *v1alpha1.CellCluster) { c.Spec.Proxy.Image = "proxy:2" }, func(f *FakeDependencies, c *v1alpha1.CellCluster) {
-			f.Add(Pod(c, naming.Store, 2, Ready, Outdated))
-		}, true},
-		"PD's too, and a proxy is broken": {func(c *v1alpha1.CellCluster) { c.Spec.PD.Image, c.Spec.Proxy.Image = "pd:2", "proxy:2" }, func(f *FakeDependencies, c *v1alpha1.CellCluster) {
-			f.Add(Pod(c, naming.Proxy, 0, Crashing(1, "bad flag"), Named("demo-proxy-7d9f-0")))
-		}, false},
-		"PD's too, and a proxy is starting": {func(c *v1alpha1.CellCluster) { c.Spec.PD.Image, c.Spec.Proxy.Image = "pd:2", "proxy:2" }, func(f *FakeDependencies, c *v1alpha1.CellCluster) {
-			f.Add(Pod(c, naming.Proxy, 0, Age(10*time.Second), Running, Named("demo-proxy-7d9f-0")))
-		}, true},
+		"nothing changes": {change: func(*v1alpha1.CellCluster) {}},
+		"theirs alone":    {change: func(c *v1alpha1.CellCluster) { c.Spec.Proxy.Image = "proxy:2" }},
+		"not theirs":      {change: func(c *v1alpha1.CellCluster) { c.Spec.PD.Image = "pd:2" }},
+		"PD's too": {
+			change: func(c *v1alpha1.CellCluster) { c.Spec.PD.Image, c.Spec.Proxy.Image = "pd:2", "proxy:2" },
+			hold:   true,
+		},
+		"the stores' too": {
+			change: func(c *v1alpha1.CellCluster) { c.Spec.Store.Image, c.Spec.Proxy.Image = "store:2", "proxy:2" },
+			hold:   true,
+		},
+		"the last store is behind": {
+			change: func(c *v1alpha1.CellCluster) { c.Spec.Proxy.Image = "proxy:2" },
+			stand: func(f *FakeDependencies, c *v1alpha1.CellCluster) {
+				f.Add(Pod(c, naming.Store, 2, Ready, Outdated))
+			},
+			hold: true,
+		},
+		"PD's too, and a proxy is broken": {
+			change: func(c *v1alpha1.CellCluster) { c.Spec.PD.Image, c.Spec.Proxy.Image = "pd:2", "proxy:2" },
+			stand: func(f *FakeDependencies, c *v1alpha1.CellCluster) {
+				f.Add(Pod(c, naming.Proxy, 0, Crashing(1, "bad flag"), Named("demo-proxy-7d9f-0")))
+			},
+		},
+		"PD's too, and a proxy is starting": {
+			change: func(c *v1alpha1.CellCluster) { c.Spec.PD.Image, c.Spec.Proxy.Image = "pd:2", "proxy:2" },
+			stand: func(f *FakeDependencies, c *v1alpha1.CellCluster) {
+				f.Add(Pod(c, naming.Proxy, 0, Age(10*time.Second), Running, Named("demo-proxy-7d9f-0")))
+			},
+			hold: true,
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

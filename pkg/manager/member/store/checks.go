@@ -128,7 +128,8 @@ func IsDrainedWithoutReport(c *observed.Cluster, m *observed.Member) bool {
 	}
 	for i := range s.Cells {
 		cell := &s.Cells[i]
-		if _, on := cell.PeerOn(m.Store.ID); on || cell.Leader == nil || len(cell.PendingPeers) > 0 || len(cell.DownPeers) > 0 {
+		if _, on := cell.PeerOn(m.Store.ID); on || cell.Leader == nil || len(cell.PendingPeers) > 0 ||
+			len(cell.DownPeers) > 0 {
 			return false
 		}
 	}
@@ -152,10 +153,12 @@ func OthersHaveRoom(c *observed.Cluster, m *observed.Member) error {
 		}
 	}
 	if up < replicas {
-		return fmt.Errorf("only %d stores would remain up, but cells have %d replicas; raise spec.store.replicas", up, replicas)
+		return fmt.Errorf("only %d stores would remain up, but cells have %d replicas; raise spec.store.replicas",
+			up, replicas)
 	}
 	if most := maxDataSize(c, m.Store); space < most/100*requiredSpacePercent {
-		return fmt.Errorf("the other stores have no room below spec.pd.config.storageThreshold for the data of store %d, up to %s; grow the volumes, or raise spec.store.replicas",
+		return fmt.Errorf("the other stores have no room below spec.pd.config.storageThreshold for the data of store "+
+			"%d, up to %s; grow the volumes, or raise spec.store.replicas",
 			m.Store.ID, formatRoundedUp(most))
 	}
 	return nil

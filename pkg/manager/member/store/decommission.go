@@ -157,8 +157,8 @@ func startDrain(ctx context.Context, t *manager.Turn) error {
 	return nil
 }
 
-// updateMark marks the PVC of a store that leaves, or removes the mark. The mark is the store's ID, or 0 if no store has
-// ever come up in the pod.
+// updateMark marks the PVC of a store that leaves, or removes the mark. The mark is the store's ID, or 0 if no store
+// has ever come up in the pod.
 func updateMark(ctx context.Context, t *manager.Turn) error {
 	d := replacement
 	switch t.Action {
@@ -178,7 +178,8 @@ func updateMark(ctx context.Context, t *manager.Turn) error {
 func confirmDrained(ctx context.Context, t *manager.Turn, drains *drainObservations) (ready bool, err error) {
 	c, m := t.Cluster, t.Member
 	if m.Ordinal >= c.Store.Replicas() {
-		if stopped, err := manager.IsMemberStopped(ctx, t.Controls, c, naming.Store, m.Ordinal); err != nil || !stopped {
+		stopped, err := manager.IsMemberStopped(ctx, t.Controls, c, naming.Store, m.Ordinal)
+		if err != nil || !stopped {
 			return false, err
 		}
 	}

@@ -65,5 +65,6 @@ func TestDrainNeedsFullHealth(t *testing.T) {
 		r.advance(time.Second)
 	}
 	require.NoError(t, begin.Act(t.Context(), r.deps(), c, step))
-	assert.Equal(t, pdapi.Up, r.storeState(4), "four stores of which three report could take its replicas, but one of them is away")
+	assert.Equal(t, pdapi.Up, r.storeState(4),
+		"four stores of which three report could take its replicas, but one of them is away")
 }

@@ -28,7 +28,8 @@ func IsDrained(c *observed.Cluster, m *observed.Member) bool {
 	}
 	for i := range s.Cells {
 		cell := &s.Cells[i]
-		if _, on := cell.PeerOn(store.ID); on || cell.Leader == nil || len(cell.PendingPeers) > 0 || len(cell.DownPeers) > 0 ||
+		if _, on := cell.PeerOn(store.ID); on || cell.Leader == nil || len(cell.PendingPeers) > 0 ||
+			len(cell.DownPeers) > 0 ||
 			len(cell.Peers) < s.System.MaxReplicas {
 			return false
 		}
@@ -61,7 +62,9 @@ const maxObservationAge = 10
 
 // confirmed records an observation. It reports whether the store was drained both now and at least one
 // heartbeat ago, under the same PD leader and at every observation in between.
-func (w *drainObservations) confirmed(cluster types.UID, store *pdapi.Store, s *pdstate.Snapshot, drained bool, heartbeat time.Duration) bool {
+func (w *drainObservations) confirmed(
+	cluster types.UID, store *pdapi.Store, s *pdstate.Snapshot, drained bool, heartbeat time.Duration,
+) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now := observation{store.ID, s.LeaderEndpoint, s.LeaderSince, s.At}

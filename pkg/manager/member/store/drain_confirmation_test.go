@@ -32,21 +32,58 @@ func TestDrainObservations(t *testing.T) {
 		want    bool
 	}
 	tests := map[string][]look{
-		"once":                              {{"a", 0, 4, "pd-0", -60, true, false}},
-		"twice":                             {{"a", 0, 4, "pd-0", -60, true, false}, {"a", 5, 4, "pd-0", -60, true, true}},
-		"too early, then not":               {{"a", 0, 4, "pd-0", -60, true, false}, {"a", 4, 4, "pd-0", -60, true, false}, {"a", 6, 4, "pd-0", -60, true, true}},
-		"an early look does not start anew": {{"a", 0, 4, "pd-0", -60, true, false}, {"a", 3, 4, "pd-0", -60, true, false}, {"a", 5, 4, "pd-0", -60, true, true}},
-		"never":                             {{"a", 0, 4, "pd-0", -60, false, false}, {"a", 5, 4, "pd-0", -60, false, false}},
-		"not in between":                    {{"a", 0, 4, "pd-0", -60, true, false}, {"a", 2, 4, "pd-0", -60, false, false}, {"a", 5, 4, "pd-0", -60, true, false}, {"a", 10, 4, "pd-0", -60, true, true}},
-		"not the second time":               {{"a", 0, 4, "pd-0", -60, true, false}, {"a", 5, 4, "pd-0", -60, false, false}},
-		"another leader":                    {{"a", 0, 4, "pd-0", -60, true, false}, {"a", 5, 4, "pd-1", -60, true, false}, {"a", 10, 4, "pd-1", -60, true, true}},
-		"the leader began anew":             {{"a", 0, 4, "pd-0", -60, true, false}, {"a", 5, 4, "pd-0", 3, true, false}, {"a", 10, 4, "pd-0", 3, true, true}},
-		"leaders come and go":               {{"a", 0, 4, "pd-0", -60, true, false}, {"a", 5, 4, "pd-1", 4, true, false}, {"a", 10, 4, "pd-0", 9, true, false}},
-		"another store":                     {{"a", 0, 4, "pd-0", -60, true, false}, {"a", 5, 5, "pd-0", -60, true, false}},
-		"another cluster":                   {{"a", 0, 4, "pd-0", -60, true, false}, {"b", 5, 4, "pd-0", -60, true, false}, {"a", 5, 4, "pd-0", -60, true, true}},
-		"it holds only once":                {{"a", 0, 4, "pd-0", -60, true, false}, {"a", 5, 4, "pd-0", -60, true, true}, {"a", 6, 4, "pd-0", -60, true, false}},
-		"too long ago":                      {{"a", 0, 4, "pd-0", -60, true, false}, {"a", 51, 4, "pd-0", -60, true, false}, {"a", 56, 4, "pd-0", -60, true, true}},
-		"PD's clock turned back":            {{"a", 9, 4, "pd-0", -60, true, false}, {"a", 0, 4, "pd-0", -60, true, false}},
+		"once":  {{"a", 0, 4, "pd-0", -60, true, false}},
+		"twice": {{"a", 0, 4, "pd-0", -60, true, false}, {"a", 5, 4, "pd-0", -60, true, true}},
+		"too early, then not": {
+			{cluster: "a", store: 4, leader: "pd-0", since: -60, drained: true},
+			{cluster: "a", at: 4, store: 4, leader: "pd-0", since: -60, drained: true},
+			{cluster: "a", at: 6, store: 4, leader: "pd-0", since: -60, drained: true, want: true},
+		},
+		"an early look does not start anew": {
+			{cluster: "a", store: 4, leader: "pd-0", since: -60, drained: true},
+			{cluster: "a", at: 3, store: 4, leader: "pd-0", since: -60, drained: true},
+			{cluster: "a", at: 5, store: 4, leader: "pd-0", since: -60, drained: true, want: true},
+		},
+		"never": {{"a", 0, 4, "pd-0", -60, false, false}, {"a", 5, 4, "pd-0", -60, false, false}},
+		"not in between": {
+			{cluster: "a", store: 4, leader: "pd-0", since: -60, drained: true},
+			{cluster: "a", at: 2, store: 4, leader: "pd-0", since: -60},
+			{cluster: "a", at: 5, store: 4, leader: "pd-0", since: -60, drained: true},
+			{cluster: "a", at: 10, store: 4, leader: "pd-0", since: -60, drained: true, want: true},
+		},
+		"not the second time": {{"a", 0, 4, "pd-0", -60, true, false}, {"a", 5, 4, "pd-0", -60, false, false}},
+		"another leader": {
+			{cluster: "a", store: 4, leader: "pd-0", since: -60, drained: true},
+			{cluster: "a", at: 5, store: 4, leader: "pd-1", since: -60, drained: true},
+			{cluster: "a", at: 10, store: 4, leader: "pd-1", since: -60, drained: true, want: true},
+		},
+		"the leader began anew": {
+			{cluster: "a", store: 4, leader: "pd-0", since: -60, drained: true},
+			{cluster: "a", at: 5, store: 4, leader: "pd-0", since: 3, drained: true},
+			{cluster: "a", at: 10, store: 4, leader: "pd-0", since: 3, drained: true, want: true},
+		},
+		"leaders come and go": {
+			{cluster: "a", store: 4, leader: "pd-0", since: -60, drained: true},
+			{cluster: "a", at: 5, store: 4, leader: "pd-1", since: 4, drained: true},
+			{cluster: "a", at: 10, store: 4, leader: "pd-0", since: 9, drained: true},
+		},
+		"another store": {{"a", 0, 4, "pd-0", -60, true, false}, {"a", 5, 5, "pd-0", -60, true, false}},
+		"another cluster": {
+			{cluster: "a", store: 4, leader: "pd-0", since: -60, drained: true},
+			{cluster: "b", at: 5, store: 4, leader: "pd-0", since: -60, drained: true},
+			{cluster: "a", at: 5, store: 4, leader: "pd-0", since: -60, drained: true, want: true},
+		},
+		"it holds only once": {
+			{cluster: "a", store: 4, leader: "pd-0", since: -60, drained: true},
+			{cluster: "a", at: 5, store: 4, leader: "pd-0", since: -60, drained: true, want: true},
+			{cluster: "a", at: 6, store: 4, leader: "pd-0", since: -60, drained: true},
+		},
+		"too long ago": {
+			{cluster: "a", store: 4, leader: "pd-0", since: -60, drained: true},
+			{cluster: "a", at: 51, store: 4, leader: "pd-0", since: -60, drained: true},
+			{cluster: "a", at: 56, store: 4, leader: "pd-0", since: -60, drained: true, want: true},
+		},
+		"PD's clock turned back": {{"a", 9, 4, "pd-0", -60, true, false}, {"a", 0, 4, "pd-0", -60, true, false}},
 	}
 	second := func(n int) time.Time { return begin.Add(time.Duration(n) * time.Second) }
 	for name, looks := range tests {
@@ -54,7 +91,8 @@ func TestDrainObservations(t *testing.T) {
 			w := newDrainObservations()
 			for i, l := range looks {
 				s := &pdstate.Snapshot{At: second(l.at), LeaderEndpoint: l.leader, LeaderSince: second(l.since)}
-				assert.Equal(t, l.want, w.confirmed(l.cluster, &pdapi.Store{ID: l.store}, s, l.drained, heartbeat), "look %d", i)
+				assert.Equal(t, l.want, w.confirmed(l.cluster, &pdapi.Store{ID: l.store}, s, l.drained, heartbeat),
+					"look %d", i)
 			}
 		})
 	}
@@ -75,7 +113,9 @@ func TestEvictingLeadersSince(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{naming.AnnotationEvicting: test.mark}}}
+			p := &corev1.Pod{
+				ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{naming.AnnotationEvicting: test.mark}},
+			}
 			assert.True(t, test.want.Equal(evictingLeadersSince(p, "remove")), "%v", evictingLeadersSince(p, "remove"))
 		})
 	}

@@ -47,7 +47,9 @@ func TestNoRestartLosesVolume(t *testing.T) {
 	for _, mark := range []string{naming.AnnotationReplacing, naming.AnnotationRetired} {
 		f.Add(Claim(c, naming.Store, 1, terminatingClaim, claimAnnotation(mark, "2")))
 		assert.Nil(t, decide("EvictStore", f.Observe(c, PDState(c, Stores(3)))), mark)
-		f.Add(Pod(c, naming.Store, 1, Age(time.Hour), Ready, OnNode("node-1"), func(p *corev1.Pod) { p.Labels[naming.LabelEvictable] = "true" }))
+		f.Add(Pod(c, naming.Store, 1, Age(time.Hour), Ready, OnNode("node-1"), func(p *corev1.Pod) {
+			p.Labels[naming.LabelEvictable] = "true"
+		}))
 		step := decide("RevokeEviction", f.Observe(c, PDState(c, Stores(3))))
 		require.NotNil(t, step, mark)
 		assert.Equal(t, manager.Action("Hold"), step.Action)
@@ -62,9 +64,15 @@ func TestClaimAndPodDeletedTogether(t *testing.T) {
 		change func(*corev1.Pod)
 		want   []string
 	}{
-		"it is as it was seen": {nil, []string{"delete PersistentVolumeClaim data-demo-store-1", "delete Pod demo-store-1"}},
-		"it has crashed again": {func(*corev1.Pod) {}, []string{"delete PersistentVolumeClaim data-demo-store-1", "delete Pod demo-store-1"}},
-		"it is another":        {func(p *corev1.Pod) { p.UID = "another" }, []string{"delete PersistentVolumeClaim data-demo-store-1"}},
+		"it is as it was seen": {
+			nil, []string{"delete PersistentVolumeClaim data-demo-store-1", "delete Pod demo-store-1"},
+		},
+		"it has crashed again": {
+			func(*corev1.Pod) {}, []string{"delete PersistentVolumeClaim data-demo-store-1", "delete Pod demo-store-1"},
+		},
+		"it is another": {
+			func(p *corev1.Pod) { p.UID = "another" }, []string{"delete PersistentVolumeClaim data-demo-store-1"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cc := clusterWithStores(3)

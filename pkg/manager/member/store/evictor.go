@@ -18,10 +18,11 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
 )
 
-// Evictor lets node drains go on. The leaders move away from cordoned nodes before a store there may be evicted. The stores' disruption budget normally
-// allows no eviction. Once the leaders have moved, all stores are labelled, and a second budget allows the eviction of
-// any one of them: see desired.PodDisruptionBudgets. `kubectl drain` retries until then. If PD has moved a leader back by
-// the time of the eviction, the launcher moves it away again: see package handover.
+// Evictor lets node drains go on. The leaders move away from cordoned nodes before a store there may be evicted. The
+// stores' disruption budget normally allows no eviction. Once the leaders have moved, all stores are labelled, and a
+// second budget allows the eviction of any one of them: see desired.PodDisruptionBudgets. `kubectl drain` retries until
+// then. If PD has moved a leader back by the time of the eviction, the launcher moves it away again: see package
+// handover.
 type Evictor struct{}
 
 // AllowEviction moves the leaders away from cordoned nodes, and then opens the stores' PDB.
@@ -32,8 +33,10 @@ func (Evictor) AllowEviction() manager.Procedure {
 // RevokeEviction closes the stores' PDB as soon as an eviction would not be harmless.
 func (Evictor) RevokeEviction(harmless manager.Checks) manager.Procedure {
 	return manager.Procedure{
-		Kind:      manager.NodeDrain,
-		Next:      func(c *observed.Cluster, _ *manager.Conditions) *manager.Step { return nextRevocation(c, harmless) },
+		Kind: manager.NodeDrain,
+		Next: func(c *observed.Cluster, _ *manager.Conditions) *manager.Step {
+			return nextRevocation(c, harmless)
+		},
 		Run:       func(ctx context.Context, t *manager.Turn) error { return setEvictableLabel(ctx, t, nil) },
 		Immediate: true,
 	}
@@ -64,12 +67,14 @@ func nextEviction(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 	case why != nil && isPDUpgradeDue(c):
 		return nil
 	case why != nil:
-		step.Action, step.Message = "", fmt.Sprintf("node %s is cordoned; waiting to allow the eviction of pod %s", node, m.Name)
+		step.Action, step.Message = "",
+			fmt.Sprintf("node %s is cordoned; waiting to allow the eviction of pod %s", node, m.Name)
 		return step.BlockedBy(why)
 	case !isMarkedForNodeDrain(m):
 		step.Action = markPod
 	case isEvictionAllowed(c):
-		step.Message = fmt.Sprintf("node %s is cordoned: pod %s may be evicted; keeping leaders away from it", node, m.Name)
+		step.Message = fmt.Sprintf("node %s is cordoned: pod %s may be evicted; keeping leaders away from it",
+			node, m.Name)
 	}
 	return step
 }
@@ -77,7 +82,8 @@ func nextEviction(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 // isPDUpgradeDue reports whether PDs are about to restart with a new spec. The new spec may be what makes the
 // cells healthy, by fewer replicas or a higher storageThreshold.
 func isPDUpgradeDue(c *observed.Cluster) bool {
-	return !manager.AreUpdatesHeld(c) && len(manager.RestartablePods(c, &c.PD)) > 0 && c.CheckHealthForPDRestart() == nil
+	return !manager.AreUpdatesHeld(c) && len(manager.RestartablePods(c, &c.PD)) > 0 &&
+		c.CheckHealthForPDRestart() == nil
 }
 
 // nextRevocation stops allowing evictions as soon as they would do harm.
@@ -92,12 +98,15 @@ func nextRevocation(c *observed.Cluster, harmless manager.Checks) *manager.Step 
 	target := podToEvict(c)
 	why := harmless.Check(c, target)
 	if why == nil && !isMarkedForNodeDrain(target) {
-		why = fmt.Errorf("node %s is also cordoned, and pod %s there may still lead cells", target.Pod.Spec.NodeName, target.Name)
+		why = fmt.Errorf("node %s is also cordoned, and pod %s there may still lead cells",
+			target.Pod.Spec.NodeName, target.Name)
 	}
 	if why == nil {
 		return nil
 	}
-	return &manager.Step{Member: members[labelled], Action: revokeEviction, Message: "stores may no longer be evicted: " + why.Error()}
+	return &manager.Step{
+		Member: members[labelled], Action: revokeEviction, Message: "stores may no longer be evicted: " + why.Error(),
+	}
 }
 
 // isEvictionAllowed reports whether Kubernetes evicts a store on request.
@@ -208,7 +217,8 @@ func runEviction(ctx context.Context, t *manager.Turn) error {
 		return err
 	}
 	t.RetryAfter(evictablePollInterval)
-	t.RecordEvent("Pod %s may be evicted from cordoned node %s; its leaders have moved away", pod.Name, pod.Spec.NodeName)
+	t.RecordEvent("Pod %s may be evicted from cordoned node %s; its leaders have moved away",
+		pod.Name, pod.Spec.NodeName)
 	return nil
 }
 
@@ -218,7 +228,9 @@ func setEvictableLabel(ctx context.Context, t *manager.Turn, value *string) erro
 		if observed.HasEvictableLabel(p) == (value != nil) || p.DeletionTimestamp != nil {
 			continue
 		}
-		if err := t.Controls.PodControl.PatchMetadata(ctx, p, control.Metadata{Labels: map[string]*string{naming.LabelEvictable: value}}); err != nil {
+		if err := t.Controls.PodControl.PatchMetadata(ctx, p, control.Metadata{
+			Labels: map[string]*string{naming.LabelEvictable: value},
+		}); err != nil {
 			return err
 		}
 	}

@@ -46,7 +46,9 @@ func TestNodeDrainMovesLeadersFirst(t *testing.T) {
 	r.runStep(n)
 	assert.Equal(t, all, r.Writes())
 	assert.Equal(t, "true", label())
-	assert.Equal(t, []string{"Normal NodeDrain: Pod demo-store-1 may be evicted from cordoned node node-1; its leaders have moved away"}, r.Events.All())
+	assert.Equal(t, []string{
+		"Normal NodeDrain: Pod demo-store-1 may be evicted from cordoned node node-1; its leaders have moved away",
+	}, r.Events.All())
 
 	for range 10 {
 		r.pd.BalanceOneLeader()
@@ -131,7 +133,9 @@ func (m balancingClient) TransferLeader(ctx context.Context, cell, peer uint64) 
 
 // A leader that returns after the last check found none is noticed in time.
 func TestLeaderReturnsBeforeRestart(t *testing.T) {
-	for name, o := range map[string]*manager.Operation{"upgrade": operation("UpgradeStore"), "drain of a node": operation("EvictStore")} {
+	for name, o := range map[string]*manager.Operation{
+		"upgrade": operation("UpgradeStore"), "drain of a node": operation("EvictStore"),
+	} {
 		t.Run(name, func(t *testing.T) {
 			cc := clusterWithStores(3)
 			f := Settled(cc)

@@ -59,7 +59,8 @@ func nextReturn(c *observed.Cluster, _ *manager.Conditions) *manager.Step {
 		// A store that is to be removed is not replaced either, even on request.
 		requested := m.IsReplacementRequested() && m.Ordinal < c.Object.Spec.Store.Replicas
 		if m.State == observed.Reporting && m.BeingReplaced() == m.Store.ID && !requested {
-			return replacement.step(m, keepVolume, "store %d in pod %s reports to PD again, so it is not replaced", m.Store.ID, m.Name)
+			return replacement.step(m, keepVolume, "store %d in pod %s reports to PD again, so it is not replaced",
+				m.Store.ID, m.Name)
 		}
 	}
 	return nil
@@ -72,7 +73,8 @@ func nextLostTombstone(c *observed.Cluster, when *manager.Conditions) *manager.S
 	}
 	for _, m := range c.Stores() {
 		if isLost(c, m) && when.Commit.Check(c, m) == nil {
-			return replacement.step(m, tombstone, "store %d%s is lost and no longer holds replicas; making it a tombstone", m.Store.ID, inPod(m))
+			return replacement.step(m, tombstone,
+				"store %d%s is lost and no longer holds replicas; making it a tombstone", m.Store.ID, inPod(m))
 		}
 	}
 	return nil
@@ -105,7 +107,8 @@ func nextLostMark(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 		if !hasLiveClaim(m) || m.BeingReplaced() != 0 || when.Start.Check(c, m) != nil {
 			continue
 		}
-		return replacement.step(m, markVolume, "store %d in pod %s is lost, and PD has moved its replicas to other stores; replacing the store and its volume", m.Store.ID, m.Name)
+		return replacement.step(m, markVolume, "store %d in pod %s is lost, and PD has moved its replicas to other "+
+			"stores; replacing the store and its volume", m.Store.ID, m.Name)
 	}
 	return nil
 }

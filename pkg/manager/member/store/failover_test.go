@@ -12,10 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/deepfabric/elasticell-operator/pkg/agent/startplan"
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	. "github.com/deepfabric/elasticell-operator/pkg/controller/controllertest"
-	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
 	"github.com/deepfabric/elasticell-operator/pkg/manager/member/store"
 	"github.com/deepfabric/elasticell-operator/pkg/naming"
@@ -87,60 +85,169 @@ func TestDecideFailover(t *testing.T) {
 		target  string
 		message string
 	}{
-		"all is well":                       {},
-		"silent for a while":                {state: []StateModifier{notReportingFor(2, 4*time.Minute)}},
-		"silent for long: a spare":          {state: []StateModifier{dead}, do: "AddSpare", target: "demo-store-3", message: "adding spare store demo-store-3: store 2 in pod demo-store-1 has not reported to PD for longer than spec.store.failover.period"},
-		"never heard of by a new PD leader": {state: []StateModifier{SetStore(2, NoHeartbeatYet)}, do: "AddSpare", target: "demo-store-3"},
-		"a PD leader that is too new":       {state: []StateModifier{SetStore(2, NoHeartbeatYet), leadingFor(4 * time.Minute)}},
-		"PD is unknown":                     {state: []StateModifier{dead, Unreachable}},
-		"not if it is disabled":             {state: []StateModifier{dead}, spec: func(c *v1alpha1.CellCluster) { c.Spec.Store.Failover.Enabled = new(false) }},
-		"none is allowed":                   {state: []StateModifier{dead}, spec: func(c *v1alpha1.CellCluster) { c.Spec.Store.Failover.MaxFailoverCount = new(int32(0)) }},
-		"one spare is enough for one":       {have: 4, state: []StateModifier{dead}},
-		"two are gone":                      {have: 4, state: []StateModifier{dead, notReportingFor(1, time.Hour)}, do: "AddSpare", target: "demo-store-4"},
+		"all is well":        {},
+		"silent for a while": {state: []StateModifier{notReportingFor(2, 4*time.Minute)}},
+		"silent for long: a spare": {
+			state: []StateModifier{dead}, do: "AddSpare", target: "demo-store-3",
+			message: "adding spare store demo-store-3: store 2 in pod demo-store-1 has not reported to PD for longer " +
+				"than spec.store.failover.period",
+		},
+		"never heard of by a new PD leader": {
+			state: []StateModifier{SetStore(2, NoHeartbeatYet)}, do: "AddSpare", target: "demo-store-3",
+		},
+		"a PD leader that is too new": {
+			state: []StateModifier{SetStore(2, NoHeartbeatYet), leadingFor(4 * time.Minute)},
+		},
+		"PD is unknown": {state: []StateModifier{dead, Unreachable}},
+		"not if it is disabled": {
+			state: []StateModifier{dead},
+			spec:  func(c *v1alpha1.CellCluster) { c.Spec.Store.Failover.Enabled = new(false) },
+		},
+		"none is allowed": {
+			state: []StateModifier{dead},
+			spec:  func(c *v1alpha1.CellCluster) { c.Spec.Store.Failover.MaxFailoverCount = new(int32(0)) },
+		},
+		"one spare is enough for one": {have: 4, state: []StateModifier{dead}},
+		"two are gone": {
+			have: 4, state: []StateModifier{dead, notReportingFor(1, time.Hour)}, do: "AddSpare",
+			target: "demo-store-4",
+		},
 		"two are gone, one is allowed": {have: 4, state: []StateModifier{dead, notReportingFor(1, time.Hour)},
 			spec: func(c *v1alpha1.CellCluster) { c.Spec.Store.Failover.MaxFailoverCount = new(int32(1)) }},
-		"the first spare does not serve yet":  {have: 4, state: []StateModifier{dead, notReportingFor(1, time.Hour), notReportingFor(4, time.Minute)}},
-		"a new spec is under way":             {state: []StateModifier{dead}, pod: func(p *corev1.Pod) { Ready(p); Outdated(p) }},
+		"the first spare does not serve yet": {
+			have: 4, state: []StateModifier{dead, notReportingFor(1, time.Hour), notReportingFor(4, time.Minute)},
+		},
+		"a new spec is under way": {
+			state: []StateModifier{dead}, pod: func(p *corev1.Pod) { Ready(p); Outdated(p) },
+		},
 		"an old volume is in the spare's way": {state: []StateModifier{dead}, next: claims{Retired}},
 
 		"its replicas are not taken over yet": {have: 4, state: []StateModifier{dead}},
-		"its replicas are taken over":         {have: 4, state: []StateModifier{dead, removedFromCells(2, 4)}, do: "MarkVolume", target: "demo-store-1"},
-		"they are, with none to spare":        {have: 3, state: []StateModifier{dead, removedFromCells(2, 0)}, last: claims{}, do: "MarkVolume", target: "demo-store-1"},
-		"a cell is still being filled": {have: 4, state: []StateModifier{dead, removedFromCells(2, 4), func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) {
-			s.Cells[1].PendingPeers = s.Cells[1].Peers[:1]
-		}}},
-		"a cell has no leader": {have: 4, state: []StateModifier{dead, removedFromCells(2, 4), func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) { s.Cells[1].Leader = nil }}},
-		"the cells were not asked": {have: 4, state: []StateModifier{dead, removedFromCells(2, 4), func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) {
-			s.Cells, s.CellsAt = nil, time.Time{}
-		}}},
-		"another is being replaced":      {have: 4, state: []StateModifier{dead, removedFromCells(2, 4)}, last: claims{claimAnnotation(naming.AnnotationReplacing, "4")}, do: "KeepVolume", target: "demo-store-3"},
-		"marked: it becomes a tombstone": {have: 4, state: []StateModifier{dead, removedFromCells(2, 4)}, claim: claims{replacing}, do: "Tombstone", target: "demo-store-1"},
-		"marked, and holds something":    {have: 4, state: []StateModifier{dead}, claim: claims{replacing}},
-		"marked, and comes back":         {have: 4, state: []StateModifier{removedFromCells(2, 4)}, claim: claims{replacing}, do: "KeepVolume", target: "demo-store-1"},
-		"marked by hand, and lives":      {have: 4, state: []StateModifier{removedFromCells(2, 4)}, claim: claims{replacing, claimAnnotation(naming.AnnotationReplace, "true")}},
-		"a tombstone: its volume goes":   {have: 4, state: []StateModifier{SetStore(2, InState(pdapi.Tombstone))}, claim: claims{replacing}, do: "DeleteVolumeClaim", target: "demo-store-1"},
-		"its pod goes":                   {have: 4, state: []StateModifier{SetStore(2, InState(pdapi.Tombstone))}, claim: claims{replacing, terminatingClaim}, do: "DeletePod", target: "demo-store-1"},
-		"both are going":                 {have: 4, state: []StateModifier{SetStore(2, InState(pdapi.Tombstone))}, claim: claims{replacing, terminatingClaim}, pod: Terminating},
-		"a new store has started on the volume that goes": {have: 4, claim: claims{replacing, terminatingClaim}, state: []StateModifier{
-			SetStore(2, InState(pdapi.Tombstone)), func(c *v1alpha1.CellCluster, s *pdstate.Snapshot) {
-				s.Stores = append(s.Stores, pdapi.Store{ID: 9, Address: s.Stores[1].Address, State: pdapi.Up, LastHeartbeat: s.Stores[0].LastHeartbeat})
-			}}},
-		"its claim has been deleted":                  {have: 4, state: []StateModifier{dead, removedFromCells(2, 4)}, claim: claims{terminatingClaim}, do: "MarkVolume", target: "demo-store-1"},
-		"marked by hand, and to leave":                {have: 4, claim: claims{}, last: claims{claimAnnotation(naming.AnnotationReplacing, "4"), claimAnnotation(naming.AnnotationReplace, "true")}, do: "KeepVolume", target: "demo-store-3"},
-		"the spare of one that is being emptied dies": {have: 4, state: []StateModifier{SetStore(2, InState(pdapi.Down)), notReportingFor(4, time.Hour)}, do: "AddSpare", target: "demo-store-4"},
-		"it does, and no more are allowed": {have: 4, state: []StateModifier{SetStore(2, InState(pdapi.Down)), notReportingFor(4, time.Hour)},
-			spec: func(c *v1alpha1.CellCluster) { c.Spec.Store.Failover.MaxFailoverCount = new(int32(1)) }},
+		"its replicas are taken over": {
+			have: 4, state: []StateModifier{dead, removedFromCells(2, 4)}, do: "MarkVolume", target: "demo-store-1",
+		},
+		"they are, with none to spare": {
+			have: 3, state: []StateModifier{dead, removedFromCells(2, 0)}, last: claims{}, do: "MarkVolume",
+			target: "demo-store-1",
+		},
+		"a cell is still being filled": {
+			have: 4,
+			state: []StateModifier{dead, removedFromCells(2, 4), func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) {
+				s.Cells[1].PendingPeers = s.Cells[1].Peers[:1]
+			}},
+		},
+		"a cell has no leader": {
+			have: 4,
+			state: []StateModifier{
+				dead, removedFromCells(2, 4),
+				func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) { s.Cells[1].Leader = nil },
+			},
+		},
+		"the cells were not asked": {
+			have: 4,
+			state: []StateModifier{dead, removedFromCells(2, 4), func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) {
+				s.Cells, s.CellsAt = nil, time.Time{}
+			}},
+		},
+		"another is being replaced": {
+			have: 4, state: []StateModifier{dead, removedFromCells(2, 4)},
+			last: claims{claimAnnotation(naming.AnnotationReplacing, "4")}, do: "KeepVolume", target: "demo-store-3",
+		},
+		"marked: it becomes a tombstone": {
+			have: 4, state: []StateModifier{dead, removedFromCells(2, 4)}, claim: claims{replacing}, do: "Tombstone",
+			target: "demo-store-1",
+		},
+		"marked, and holds something": {have: 4, state: []StateModifier{dead}, claim: claims{replacing}},
+		"marked, and comes back": {
+			have: 4, state: []StateModifier{removedFromCells(2, 4)}, claim: claims{replacing}, do: "KeepVolume",
+			target: "demo-store-1",
+		},
+		"marked by hand, and lives": {
+			have: 4, state: []StateModifier{removedFromCells(2, 4)},
+			claim: claims{replacing, claimAnnotation(naming.AnnotationReplace, "true")},
+		},
+		"a tombstone: its volume goes": {
+			have: 4, state: []StateModifier{SetStore(2, InState(pdapi.Tombstone))}, claim: claims{replacing},
+			do: "DeleteVolumeClaim", target: "demo-store-1",
+		},
+		"its pod goes": {
+			have: 4, state: []StateModifier{SetStore(2, InState(pdapi.Tombstone))},
+			claim: claims{replacing, terminatingClaim}, do: "DeletePod", target: "demo-store-1",
+		},
+		"both are going": {
+			have: 4, state: []StateModifier{SetStore(2, InState(pdapi.Tombstone))},
+			claim: claims{replacing, terminatingClaim}, pod: Terminating,
+		},
+		"a new store has started on the volume that goes": {
+			have: 4, claim: claims{replacing, terminatingClaim}, state: []StateModifier{
+				SetStore(2, InState(pdapi.Tombstone)), func(c *v1alpha1.CellCluster, s *pdstate.Snapshot) {
+					s.Stores = append(s.Stores, pdapi.Store{
+						ID: 9, Address: s.Stores[1].Address, State: pdapi.Up, LastHeartbeat: s.Stores[0].LastHeartbeat,
+					})
+				}},
+		},
+		"its claim has been deleted": {
+			have: 4, state: []StateModifier{dead, removedFromCells(2, 4)}, claim: claims{terminatingClaim},
+			do: "MarkVolume", target: "demo-store-1",
+		},
+		"marked by hand, and to leave": {
+			have: 4, claim: claims{},
+			last: claims{
+				claimAnnotation(naming.AnnotationReplacing, "4"), claimAnnotation(naming.AnnotationReplace, "true"),
+			},
+			do: "KeepVolume", target: "demo-store-3",
+		},
+		"the spare of one that is being emptied dies": {
+			have: 4, state: []StateModifier{SetStore(2, InState(pdapi.Down)), notReportingFor(4, time.Hour)},
+			do: "AddSpare", target: "demo-store-4",
+		},
+		"it does, and no more are allowed": {
+			have: 4, state: []StateModifier{SetStore(2, InState(pdapi.Down)), notReportingFor(4, time.Hour)},
+			spec: func(c *v1alpha1.CellCluster) { c.Spec.Store.Failover.MaxFailoverCount = new(int32(1)) },
+		},
 		"the tombstone of another store": {have: 4, state: []StateModifier{SetStore(2, InState(pdapi.Tombstone))}},
 
-		"a store with neither pod nor volume": {have: 3, state: []StateModifier{notReportingFor(4, time.Hour), removedFromCells(4, 1)}, do: "Tombstone", target: "demo-store-3"},
-		"it is only away for a while":         {have: 3, state: []StateModifier{notReportingFor(4, time.Minute), removedFromCells(4, 1)}},
-		"Down, and died on the way":           {have: 4, last: []func(*corev1.PersistentVolumeClaim){Retired}, state: []StateModifier{SetStore(4, InState(pdapi.Down)), notReportingFor(4, time.Hour), removedFromCells(4, 1)}, do: "Tombstone", target: "demo-store-3"},
-		"Down, and not marked yet":            {have: 4, last: []func(*corev1.PersistentVolumeClaim){}, state: []StateModifier{SetStore(4, InState(pdapi.Down)), notReportingFor(4, time.Hour), removedFromCells(4, 1)}},
-		"removed, and died before":            {have: 4, last: []func(*corev1.PersistentVolumeClaim){Retired}, state: []StateModifier{notReportingFor(4, time.Hour), removedFromCells(4, 1)}, do: "Tombstone", target: "demo-store-3"},
-		"a tombstone made by hand":            {claim: []func(*corev1.PersistentVolumeClaim){storeIDLabel("2")}, pod: notReadyFor(time.Hour), state: []StateModifier{SetStore(2, InState(pdapi.Tombstone))}, do: "DeleteVolumeClaim", target: "demo-store-1"},
-		"a tombstone made by hand just now":   {claim: []func(*corev1.PersistentVolumeClaim){storeIDLabel("2")}, pod: notReadyFor(time.Minute), state: []StateModifier{SetStore(2, InState(pdapi.Tombstone))}},
-		"another's tombstone":                 {claim: []func(*corev1.PersistentVolumeClaim){storeIDLabel("7")}, pod: notReadyFor(time.Hour), state: []StateModifier{SetStore(2, InState(pdapi.Tombstone))}},
-		"Down, and holds something":           {have: 4, state: []StateModifier{SetStore(1, InState(pdapi.Down)), notReportingFor(1, time.Hour)}},
+		"a store with neither pod nor volume": {
+			have: 3, state: []StateModifier{notReportingFor(4, time.Hour), removedFromCells(4, 1)}, do: "Tombstone",
+			target: "demo-store-3",
+		},
+		"it is only away for a while": {
+			have: 3, state: []StateModifier{notReportingFor(4, time.Minute), removedFromCells(4, 1)},
+		},
+		"Down, and died on the way": {
+			have: 4, last: []func(*corev1.PersistentVolumeClaim){Retired},
+			state: []StateModifier{
+				SetStore(4, InState(pdapi.Down)), notReportingFor(4, time.Hour), removedFromCells(4, 1),
+			},
+			do: "Tombstone", target: "demo-store-3",
+		},
+		"Down, and not marked yet": {
+			have: 4, last: []func(*corev1.PersistentVolumeClaim){},
+			state: []StateModifier{
+				SetStore(4, InState(pdapi.Down)), notReportingFor(4, time.Hour), removedFromCells(4, 1),
+			},
+		},
+		"removed, and died before": {
+			have: 4, last: []func(*corev1.PersistentVolumeClaim){Retired},
+			state: []StateModifier{notReportingFor(4, time.Hour), removedFromCells(4, 1)}, do: "Tombstone",
+			target: "demo-store-3",
+		},
+		"a tombstone made by hand": {
+			claim: []func(*corev1.PersistentVolumeClaim){storeIDLabel("2")}, pod: notReadyFor(time.Hour),
+			state: []StateModifier{SetStore(2, InState(pdapi.Tombstone))}, do: "DeleteVolumeClaim",
+			target: "demo-store-1",
+		},
+		"a tombstone made by hand just now": {
+			claim: []func(*corev1.PersistentVolumeClaim){storeIDLabel("2")}, pod: notReadyFor(time.Minute),
+			state: []StateModifier{SetStore(2, InState(pdapi.Tombstone))},
+		},
+		"another's tombstone": {
+			claim: []func(*corev1.PersistentVolumeClaim){storeIDLabel("7")}, pod: notReadyFor(time.Hour),
+			state: []StateModifier{SetStore(2, InState(pdapi.Tombstone))},
+		},
+		"Down, and holds something": {
+			have: 4, state: []StateModifier{SetStore(1, InState(pdapi.Down)), notReportingFor(1, time.Hour)},
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -166,7 +273,8 @@ func TestDecideFailover(t *testing.T) {
 			if test.spec != nil {
 				test.spec(c)
 			}
-			step := decide("RecreateStore KeepReturnedStore TombstoneLostStore MarkLostStore AddSpareStore", f.Observe(c, state))
+			step := decide("RecreateStore KeepReturnedStore TombstoneLostStore MarkLostStore AddSpareStore",
+				f.Observe(c, state))
 			if test.do == "" {
 				assert.Nil(t, step)
 				return
@@ -196,20 +304,47 @@ func TestDecideReplacement(t *testing.T) {
 		message string // "" for no step
 		spare   bool
 	}{
-		"nobody asks":                 {have: 4},
-		"asked and taken back":        {have: 4, claim: claims{claimAnnotation(naming.AnnotationReplace, "false")}},
-		"too few stores: a spare":     {have: 3, claim: claims{request}, spare: true, message: "waiting to replace store 2 in pod demo-store-1: only 2 stores would remain up"},
-		"no spare from bad health":    {have: 3, claim: claims{request}, state: []StateModifier{notReportingFor(1, time.Minute)}, message: "waiting to replace store 2 in pod demo-store-1: store 1 does not report to PD"},
-		"its volume is marked first":  {have: 4, claim: claims{request}, do: "MarkVolume", message: "marking its volume for replacement"},
-		"its leaders move away":       {have: 4, claim: claims{request, replacing}, do: "EvictLeaders", message: "moving the leaders away"},
-		"not from bad health":         {have: 4, claim: claims{request}, state: []StateModifier{notReportingFor(1, time.Minute)}, message: "waiting to replace store 2 in pod demo-store-1: store 1 does not report to PD"},
-		"one that is dead is no such": {have: 4, claim: claims{request}, state: []StateModifier{notReportingFor(2, time.Minute)}},
-		"Down, marked":                {have: 4, claim: claims{request, replacing}, state: []StateModifier{down}, begun: true, do: "Drain", message: "PD is moving its cells away"},
-		"Down by hand":                {have: 4, state: []StateModifier{down}, begun: true, do: "MarkVolume", message: "since PD is draining it, which cannot be undone"},
-		"Down by hand, with too few":  {have: 3, state: []StateModifier{down}, begun: true, do: "MarkVolume", spare: true, message: "marking its volume for replacement"},
-		"Down for a removal":          {have: 4, state: []StateModifier{SetStore(4, InState(pdapi.Down))}},
-		"Down, the last, and wanted": {have: 4, state: []StateModifier{SetStore(4, InState(pdapi.Down))}, begun: true, do: "MarkVolume", message: "replacing store 4 in pod demo-store-3",
-			spec: func(cc *v1alpha1.CellCluster) { cc.Spec.Store.Replicas = 4 }},
+		"nobody asks":          {have: 4},
+		"asked and taken back": {have: 4, claim: claims{claimAnnotation(naming.AnnotationReplace, "false")}},
+		"too few stores: a spare": {
+			have: 3, claim: claims{request}, spare: true,
+			message: "waiting to replace store 2 in pod demo-store-1: only 2 stores would remain up",
+		},
+		"no spare from bad health": {
+			have: 3, claim: claims{request}, state: []StateModifier{notReportingFor(1, time.Minute)},
+			message: "waiting to replace store 2 in pod demo-store-1: store 1 does not report to PD",
+		},
+		"its volume is marked first": {
+			have: 4, claim: claims{request}, do: "MarkVolume", message: "marking its volume for replacement",
+		},
+		"its leaders move away": {
+			have: 4, claim: claims{request, replacing}, do: "EvictLeaders", message: "moving the leaders away",
+		},
+		"not from bad health": {
+			have: 4, claim: claims{request}, state: []StateModifier{notReportingFor(1, time.Minute)},
+			message: "waiting to replace store 2 in pod demo-store-1: store 1 does not report to PD",
+		},
+		"one that is dead is no such": {
+			have: 4, claim: claims{request}, state: []StateModifier{notReportingFor(2, time.Minute)},
+		},
+		"Down, marked": {
+			have: 4, claim: claims{request, replacing}, state: []StateModifier{down}, begun: true, do: "Drain",
+			message: "PD is moving its cells away",
+		},
+		"Down by hand": {
+			have: 4, state: []StateModifier{down}, begun: true, do: "MarkVolume",
+			message: "since PD is draining it, which cannot be undone",
+		},
+		"Down by hand, with too few": {
+			have: 3, state: []StateModifier{down}, begun: true, do: "MarkVolume", spare: true,
+			message: "marking its volume for replacement",
+		},
+		"Down for a removal": {have: 4, state: []StateModifier{SetStore(4, InState(pdapi.Down))}},
+		"Down, the last, and wanted": {
+			have: 4, state: []StateModifier{SetStore(4, InState(pdapi.Down))}, begun: true, do: "MarkVolume",
+			message: "replacing store 4 in pod demo-store-3",
+			spec:    func(cc *v1alpha1.CellCluster) { cc.Spec.Store.Replicas = 4 },
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -244,109 +379,6 @@ func storeIDLabel(id string) func(*corev1.PersistentVolumeClaim) {
 	return func(c *corev1.PersistentVolumeClaim) { c.Labels[naming.LabelStoreID] = id }
 }
 
-func notReadyFor(d time.Duration) PodModifier {
-	return func(p *corev1.Pod) {
-		Age(time.Hour + d)(p)
-		Running(p)
-		p.Status.Conditions[len(p.Status.Conditions)-1].LastTransitionTime = metav1.NewTime(Now().Add(-d))
-	}
-}
-
-// Which store may be evicted from a cordoned node.
-func TestDecideNodeDrain(t *testing.T) {
-	marked := func(ago time.Duration) PodModifier {
-		return func(p *corev1.Pod) {
-			p.Annotations[naming.AnnotationEvicting] = Now().Add(-ago).UTC().Format(time.RFC3339) + " drain"
-		}
-	}
-	open := func(p *corev1.Pod) { p.Labels[naming.LabelEvictable] = "true" }
-	taint := func(key string) func(*corev1.Node) {
-		return func(n *corev1.Node) {
-			n.Spec.Taints = []corev1.Taint{{Key: key, Effect: corev1.TaintEffectNoSchedule}}
-		}
-	}
-	broken := func(p *corev1.Pod) { Crashing(1, "x")(p) }
-	cordon := func(n *corev1.Node) { n.Spec.Unschedulable = true }
-	tests := map[string]struct {
-		node    func(*corev1.Node)
-		open    bool          // all stores have the label
-		pod     []PodModifier // of demo-store-1, on the node
-		other   []PodModifier // of demo-store-2, elsewhere
-		state   []StateModifier
-		want    int32 // stores, 3 if 0
-		noted   *desired.PDReplacement
-		do      manager.Action
-		target  string
-		message string // "" for no step
-	}{
-		"no node is cordoned":           {},
-		"a node is cordoned":            {node: cordon, do: "Mark", target: "demo-store-1", message: "node node-1 is cordoned: moving the leaders away from pod demo-store-1"},
-		"by cluster-autoscaler":         {node: taint("ToBeDeletedByClusterAutoscaler"), do: "Mark", target: "demo-store-1", message: "moving the leaders away"},
-		"by Karpenter":                  {node: taint("karpenter.sh/disrupted"), do: "Mark", target: "demo-store-1", message: "moving the leaders away"},
-		"by Karpenter before 1.0":       {node: taint("karpenter.sh/disruption"), do: "Mark", target: "demo-store-1", message: "moving the leaders away"},
-		"by a tool of the user's":       {node: taint("example.com/maintenance"), do: "Mark", target: "demo-store-1", message: "moving the leaders away"},
-		"a taint that empties no node":  {node: taint("example.com/gpu")},
-		"marked":                        {node: cordon, pod: []PodModifier{marked(time.Minute)}, do: "KeepLeadersAway", target: "demo-store-1", message: "moving the leaders away"},
-		"it may go":                     {node: cordon, open: true, pod: []PodModifier{marked(time.Minute)}, do: "KeepLeadersAway", target: "demo-store-1", message: "may be evicted; keeping leaders away from it"},
-		"it may go for ever":            {node: cordon, open: true, pod: []PodModifier{marked(time.Hour)}, do: "KeepLeadersAway", target: "demo-store-1", message: "may be evicted"},
-		"others have waited for long":   {node: cordon, open: true, pod: []PodModifier{marked(11 * time.Minute)}, want: 4, do: "Hold", target: "demo-store-0", message: "stores may no longer be evicted: no store on a cordoned node"},
-		"others have begun with it":     {node: cordon, pod: []PodModifier{func(p *corev1.Pod) { p.Annotations[naming.AnnotationEvicting] = Now().Format(time.RFC3339) + " remove" }}, want: 2},
-		"what others had begun is over": {node: cordon, pod: []PodModifier{func(p *corev1.Pod) { p.Annotations[naming.AnnotationEvicting] = Now().Format(time.RFC3339) + " remove" }}, do: "Mark", target: "demo-store-1", message: "moving"},
-		"others have their turn":        {node: cordon, pod: []PodModifier{marked(11 * time.Minute)}, want: 4},
-		"all yield at once":             {node: cordon, pod: []PodModifier{marked(21 * time.Minute)}, other: []PodModifier{OnNode("node-1"), marked(11 * time.Minute)}, want: 4},
-		"others have had their turn":    {node: cordon, pod: []PodModifier{marked(21 * time.Minute)}, want: 4, do: "KeepLeadersAway", target: "demo-store-1", message: "moving the leaders away"},
-		"others wait":                   {node: cordon, pod: []PodModifier{marked(time.Minute)}, want: 4, do: "KeepLeadersAway", target: "demo-store-1", message: "moving the leaders away"},
-		"not from bad health":           {node: cordon, other: []PodModifier{Running}, target: "demo-store-1", message: "the eviction of pod demo-store-1: pod demo-store-2 is not ready"},
-		"PD's pods do not matter":       {node: cordon, state: []StateModifier{func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) { s.Members = s.Members[:2] }}, do: "Mark", target: "demo-store-1", message: "moving"},
-		"PD is unknown":                 {node: cordon, open: true, pod: []PodModifier{marked(time.Minute)}, state: []StateModifier{Unreachable}, do: "Hold", target: "demo-store-0", message: "stores may no longer be evicted"},
-		"another store is away":         {node: cordon, open: true, pod: []PodModifier{marked(time.Minute)}, other: []PodModifier{Running}, do: "Hold", target: "demo-store-0", message: "may no longer be evicted: pod demo-store-2 is not ready"},
-		"a PD is being replaced":        {node: cordon, open: true, pod: []PodModifier{marked(time.Minute)}, noted: &desired.PDReplacement{Pod: "demo-pd-1"}, do: "Hold", target: "demo-store-0", message: "may no longer be evicted: PD demo-pd-1 is being replaced"},
-		"it is on its way":              {node: cordon, open: true, pod: []PodModifier{marked(time.Minute), Terminating}, do: "Hold", target: "demo-store-0", message: "stores may no longer be evicted"},
-		"only some are labelled":        {node: cordon, pod: []PodModifier{marked(time.Minute), open}, do: "KeepLeadersAway", target: "demo-store-1", message: "moving the leaders away"},
-		"another node is cordoned, too": {node: cordon, open: true, pod: []PodModifier{marked(time.Minute)}, other: []PodModifier{OnNode("node-1")}, do: "Hold", target: "demo-store-0", message: "pod demo-store-2 there may still lead cells"},
-		"it is broken":                  {node: cordon, pod: []PodModifier{marked(time.Minute), broken}, do: "KeepLeadersAway", target: "demo-store-1", message: "moving the leaders away"},
-		"it is broken, and may go":      {node: cordon, open: true, pod: []PodModifier{marked(time.Minute), broken}},
-		"another is broken, too":        {node: cordon, pod: []PodModifier{marked(time.Minute), broken}, other: []PodModifier{broken}},
-		"uncordoned":                    {open: true, pod: []PodModifier{marked(time.Minute)}, do: "Hold", target: "demo-store-0", message: "stores may no longer be evicted"},
-		"the node's own pod has ended":  {node: cordon, pod: []PodModifier{Running}, target: ""},
-	}
-	for name, test := range tests {
-		t.Run(name, func(t *testing.T) {
-			cc := Cluster("demo", Bootstrapped)
-			f := Settled(cc)
-			n := Node("node-1")
-			if test.node != nil {
-				test.node(n)
-			}
-			f.Add(n)
-			labelled := func(*corev1.Pod) {}
-			if test.open {
-				labelled = open
-			}
-			f.Add(Pod(cc, naming.Store, 0, Ready, labelled), Pod(cc, naming.Store, 1, append([]PodModifier{Ready, labelled}, test.pod...)...),
-				Pod(cc, naming.Store, 2, append([]PodModifier{Ready, labelled}, test.other...)...))
-			if test.want > 0 {
-				cc.Spec.Store.Replicas = test.want
-			}
-			start, err := desired.StartConfigMap(cc, startplan.Membership{State: startplan.ClusterExisting, Members: []startplan.PDMember{desired.PDMember(cc, 0)}}, test.noted)
-			require.NoError(t, err)
-			f.Add(start)
-			c := f.Observe(cc, PDState(cc, append([]StateModifier{Stores(3)}, test.state...)...))
-			c.DrainTaints = []string{"example.com/maintenance"}
-			step := decide("RevokeEviction EvictStore", c)
-			if test.message == "" {
-				assert.Nil(t, step)
-				return
-			}
-			require.NotNil(t, step)
-			assert.Equal(t, v1alpha1.ReasonNodeDrain, step.Type)
-			assert.Equal(t, test.do, step.Action, step.Message)
-			assert.Equal(t, test.target, step.Target())
-			assert.Contains(t, step.Message, test.message)
-		})
-	}
-}
-
 func TestIsDrainedWithoutReport(t *testing.T) {
 	cc := Cluster("demo", Bootstrapped, storeReplicas(4))
 	c := func(m ...StateModifier) *observed.Cluster {
@@ -357,5 +389,6 @@ func TestIsDrainedWithoutReport(t *testing.T) {
 	dead.Store.Member(1).ListedCells = dead.PDState.Cells[:1]
 	assert.False(t, store.IsDrainedWithoutReport(dead, dead.Store.Member(1)), "PD lists a cell for it")
 	alive := c(removedFromCells(2, 4))
-	assert.False(t, store.IsDrainedWithoutReport(alive, alive.Store.Member(1)), "a store that reports is drained, not treated as lost")
+	assert.False(t, store.IsDrainedWithoutReport(alive, alive.Store.Member(1)),
+		"a store that reports is drained, not treated as lost")
 }

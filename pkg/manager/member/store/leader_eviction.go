@@ -43,7 +43,9 @@ func evictingLeadersSince(p *corev1.Pod, purpose string) time.Time {
 // on, and for which purpose.
 func markLeaderEviction(ctx context.Context, t *manager.Turn) error {
 	value := t.Cluster.Now.UTC().Format(time.RFC3339) + " " + t.Purpose
-	return t.Controls.PodControl.PatchMetadata(ctx, t.Member.Pod, control.Metadata{Annotations: map[string]*string{naming.AnnotationEvicting: &value}})
+	return t.Controls.PodControl.PatchMetadata(ctx, t.Member.Pod, control.Metadata{
+		Annotations: map[string]*string{naming.AnnotationEvicting: &value},
+	})
 }
 
 // moveLeadersAway marks the pod of a step, and then has PD move the leaders away from its store.
@@ -62,7 +64,8 @@ func moveLeadersAway(ctx context.Context, t *manager.Turn) (ready bool, err erro
 // upgradePurpose returns the purpose of leader evictions that lead to a restart with the current template. A template
 // that is restored after another one has a new purpose, so evictions that were begun for it earlier no longer count.
 func upgradePurpose(c *observed.Cluster) string {
-	return fmt.Sprintf("%s/%d", desired.RestartHash(c.Store.StatefulSet.Spec.Template.Annotations), c.Store.StatefulSet.Generation)
+	return fmt.Sprintf("%s/%d", desired.RestartHash(c.Store.StatefulSet.Spec.Template.Annotations),
+		c.Store.StatefulSet.Generation)
 }
 
 // ChooseTransfers finds a new leader for each cell that a leaving store leads, on a store that is Up and reports to PD.

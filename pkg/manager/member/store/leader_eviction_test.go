@@ -39,19 +39,31 @@ func TestChooseTransfers(t *testing.T) {
 		want   []pdapi.Transfer
 		stuck  int
 	}{
-		"no cells":                      {nil, nil, nil, 0},
-		"led by others":                 {[]pdapi.Cell{cell(1, 2, 1), cell(2, 3, 1)}, nil, nil, 0},
-		"without a leader":              {[]pdapi.Cell{leaderless}, nil, nil, 0},
-		"to the other":                  {[]pdapi.Cell{cell(1, 1, 2)}, nil, []pdapi.Transfer{{Cell: 1, ToPeer: 12}}, 0},
-		"to those that lead least":      {[]pdapi.Cell{cell(1, 1, 2, 3), cell(2, 1, 2, 3), cell(3, 2, 3)}, nil, []pdapi.Transfer{{Cell: 1, ToPeer: 13}, {Cell: 2, ToPeer: 22}}, 0},
-		"never to a silent store":       {[]pdapi.Cell{cell(1, 1, 2, 3)}, []StateModifier{SetStore(2, NotReporting)}, []pdapi.Transfer{{Cell: 1, ToPeer: 13}}, 0},
-		"never to an unheard store":     {[]pdapi.Cell{cell(1, 1, 2)}, []StateModifier{SetStore(2, NoHeartbeatYet)}, nil, 1},
-		"never to a Down store":         {[]pdapi.Cell{cell(1, 1, 2)}, []StateModifier{SetStore(2, InState(pdapi.Down))}, nil, 1},
-		"never to a store nobody knows": {[]pdapi.Cell{cell(1, 1, 9)}, nil, nil, 1},
-		"never to a pending peer":       {[]pdapi.Cell{pending}, nil, nil, 1},
-		"never to a peer that is down":  {[]pdapi.Cell{down}, nil, []pdapi.Transfer{{Cell: 1, ToPeer: 13}}, 0},
-		"a single replica":              {[]pdapi.Cell{cell(1, 1)}, nil, nil, 1},
-		"those that cannot and who can": {[]pdapi.Cell{cell(1, 1), cell(2, 1, 4)}, nil, []pdapi.Transfer{{Cell: 2, ToPeer: 24}}, 1},
+		"no cells":         {},
+		"led by others":    {cells: []pdapi.Cell{cell(1, 2, 1), cell(2, 3, 1)}},
+		"without a leader": {cells: []pdapi.Cell{leaderless}},
+		"to the other":     {cells: []pdapi.Cell{cell(1, 1, 2)}, want: []pdapi.Transfer{{Cell: 1, ToPeer: 12}}},
+		"to those that lead least": {
+			cells: []pdapi.Cell{cell(1, 1, 2, 3), cell(2, 1, 2, 3), cell(3, 2, 3)},
+			want:  []pdapi.Transfer{{Cell: 1, ToPeer: 13}, {Cell: 2, ToPeer: 22}},
+		},
+		"never to a silent store": {
+			cells: []pdapi.Cell{cell(1, 1, 2, 3)}, modify: []StateModifier{SetStore(2, NotReporting)},
+			want: []pdapi.Transfer{{Cell: 1, ToPeer: 13}},
+		},
+		"never to an unheard store": {
+			cells: []pdapi.Cell{cell(1, 1, 2)}, modify: []StateModifier{SetStore(2, NoHeartbeatYet)}, stuck: 1,
+		},
+		"never to a Down store": {
+			cells: []pdapi.Cell{cell(1, 1, 2)}, modify: []StateModifier{SetStore(2, InState(pdapi.Down))}, stuck: 1,
+		},
+		"never to a store nobody knows": {cells: []pdapi.Cell{cell(1, 1, 9)}, stuck: 1},
+		"never to a pending peer":       {cells: []pdapi.Cell{pending}, stuck: 1},
+		"never to a peer that is down":  {cells: []pdapi.Cell{down}, want: []pdapi.Transfer{{Cell: 1, ToPeer: 13}}},
+		"a single replica":              {cells: []pdapi.Cell{cell(1, 1)}, stuck: 1},
+		"those that cannot and who can": {
+			cells: []pdapi.Cell{cell(1, 1), cell(2, 1, 4)}, want: []pdapi.Transfer{{Cell: 2, ToPeer: 24}}, stuck: 1,
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -148,27 +160,33 @@ func TestIsDrained(t *testing.T) {
 		cells []pdapi.Cell
 		want  bool
 	}{
-		"all four signs":            {base(), nil, true},
-		"PD lists a cell of it":     {base(), []pdapi.Cell{cell(1, 4)}, false},
-		"its own count is not zero": {base(SetStore(4, func(s *pdapi.Store) { s.CellCount = 1 })), nil, false},
-		"it leads":                  {base(SetStore(4, func(s *pdapi.Store) { s.LeaderCount = 1 })), nil, false},
-		"its report is old":         {base(SetStore(4, NotReporting)), nil, false},
-		"it has not reported":       {base(SetStore(4, NoHeartbeatYet)), nil, false},
-		"a cell lacks a replica":    {changeCell(func(x *pdapi.Cell) { x.Peers = x.Peers[:2] }), nil, false},
-		"a replica is being filled": {changeCell(func(x *pdapi.Cell) { x.PendingPeers = x.Peers[:1] }), nil, false},
-		"a replica is down":         {changeCell(func(x *pdapi.Cell) { x.DownPeers = []pdapi.DownPeer{{Peer: x.Peers[0]}} }), nil, false},
-		"a cell has not reported":   {changeCell(func(x *pdapi.Cell) { x.Leader = nil }), nil, false},
-		"a cell is on it after all": {changeCell(func(x *pdapi.Cell) { x.Peers[0].StoreID = 4 }), nil, false},
-		"PD counts cells that are not full": {func() *pdstate.Snapshot {
-			s := base()
-			s.System.ReplicasNotFullCellCount = 1
-			return s
-		}(), nil, false},
-		"nobody asked for the cells": {func() *pdstate.Snapshot {
-			s := base()
-			s.CellsAt, s.Cells = time.Time{}, nil
-			return s
-		}(), nil, false},
+		"all four signs":            {state: base(), want: true},
+		"PD lists a cell of it":     {state: base(), cells: []pdapi.Cell{cell(1, 4)}},
+		"its own count is not zero": {state: base(SetStore(4, func(s *pdapi.Store) { s.CellCount = 1 }))},
+		"it leads":                  {state: base(SetStore(4, func(s *pdapi.Store) { s.LeaderCount = 1 }))},
+		"its report is old":         {state: base(SetStore(4, NotReporting))},
+		"it has not reported":       {state: base(SetStore(4, NoHeartbeatYet))},
+		"a cell lacks a replica":    {state: changeCell(func(x *pdapi.Cell) { x.Peers = x.Peers[:2] })},
+		"a replica is being filled": {state: changeCell(func(x *pdapi.Cell) { x.PendingPeers = x.Peers[:1] })},
+		"a replica is down": {
+			state: changeCell(func(x *pdapi.Cell) { x.DownPeers = []pdapi.DownPeer{{Peer: x.Peers[0]}} }),
+		},
+		"a cell has not reported":   {state: changeCell(func(x *pdapi.Cell) { x.Leader = nil })},
+		"a cell is on it after all": {state: changeCell(func(x *pdapi.Cell) { x.Peers[0].StoreID = 4 })},
+		"PD counts cells that are not full": {
+			state: func() *pdstate.Snapshot {
+				s := base()
+				s.System.ReplicasNotFullCellCount = 1
+				return s
+			}(),
+		},
+		"nobody asked for the cells": {
+			state: func() *pdstate.Snapshot {
+				s := base()
+				s.CellsAt, s.Cells = time.Time{}, nil
+				return s
+			}(),
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

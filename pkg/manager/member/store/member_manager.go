@@ -83,7 +83,9 @@ func (m *MemberManager) Problems(c *observed.Cluster) manager.Result {
 	return manager.ProblemsOnly(r)
 }
 
-func (m *MemberManager) applyStatefulSet(ctx context.Context, c *observed.Cluster, replicas int32, r *manager.Result) error {
+func (m *MemberManager) applyStatefulSet(
+	ctx context.Context, c *observed.Cluster, replicas int32, r *manager.Result,
+) error {
 	if replicas == 0 && c.Store.StatefulSet == nil {
 		return nil
 	}
@@ -98,7 +100,8 @@ func (m *MemberManager) applyStatefulSet(ctx context.Context, c *observed.Cluste
 		return err
 	}
 	if have := c.Store.Replicas(); c.Store.StatefulSet != nil && have < replicas {
-		m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonScaling, "Scaled stores from %d to %d", have, replicas)
+		m.controls.Recorder.Eventf(c.Object, corev1.EventTypeNormal, v1alpha1.ReasonScaling,
+			"Scaled stores from %d to %d", have, replicas)
 	}
 	return nil
 }
@@ -137,12 +140,14 @@ func reportStores(r *manager.Result, c *observed.Cluster, replicas int32) {
 	reportMissingHeartbeats(r, c)
 	for _, m := range c.UpStores() {
 		if isFull(c, m.Store) {
-			r.AddProblem(v1alpha1.ReasonStoreFull, "store %d%s has a disk that is more than %d %% full, so PD gives it no new replicas; grow its volume, free disk space, or add stores",
+			r.AddProblem(v1alpha1.ReasonStoreFull, "store %d%s has a disk that is more than %d %% full, "+
+				"so PD gives it no new replicas; grow its volume, free disk space, or add stores",
 				m.Store.ID, inPod(m), *c.Object.Spec.PD.Config.StorageThreshold)
 		}
 	}
 	if n := c.PDState.System.ReplicasNotFullCellCount; n > 0 {
-		r.AwaitPD(v1alpha1.ReasonWaitingForReplicas, "%d of %d cells do not have all their replicas yet", n, c.PDState.System.CellCount)
+		r.AwaitPD(v1alpha1.ReasonWaitingForReplicas, "%d of %d cells do not have all their replicas yet", n,
+			c.PDState.System.CellCount)
 	}
 }
 
@@ -154,19 +159,23 @@ func reportMissingHeartbeats(r *manager.Result, c *observed.Cluster) {
 		switch freshness := c.PDState.Freshness(m.Store); {
 		case m.State == observed.Draining || freshness == pdstate.Fresh:
 		case freshness == pdstate.Unheard && m.NotReportingFor <= c.HeartbeatLimit():
-			r.AwaitPD(v1alpha1.ReasonWaitingForStores, "waiting for store %d%s to report to PD for the first time", m.Store.ID, inPod(m))
+			r.AwaitPD(v1alpha1.ReasonWaitingForStores, "waiting for store %d%s to report to PD for the first time",
+				m.Store.ID, inPod(m))
 			r.Requeue(c.HeartbeatLimit() - m.NotReportingFor + time.Second)
 		default:
 			notReporting = append(notReporting, m)
 		}
 	}
 	if len(notReporting) > 0 && c.NoStoreReports() {
-		r.AddProblem(v1alpha1.ReasonStoreDown, "none of the %d stores reports to PD, though PD answers the operator; they may still serve requests, so none is restarted or replaced; "+
-			"check cluster DNS, Service %s and network policies", len(c.Stores()), naming.PeerService(c.Object.Name, naming.PD))
+		r.AddProblem(v1alpha1.ReasonStoreDown, "none of the %d stores reports to PD, though PD answers the operator; "+
+			"they may still serve requests, so none is restarted or replaced; "+
+			"check cluster DNS, Service %s and network policies", len(c.Stores()),
+			naming.PeerService(c.Object.Name, naming.PD))
 		return
 	}
 	for _, m := range notReporting {
-		r.AddProblem(v1alpha1.ReasonStoreDown, "store %d in pod %s does not report to PD%s", m.Store.ID, m.Name, replacementOutlook(r, c, m))
+		r.AddProblem(v1alpha1.ReasonStoreDown, "store %d in pod %s does not report to PD%s", m.Store.ID, m.Name,
+			replacementOutlook(r, c, m))
 	}
 }
 

@@ -39,7 +39,10 @@ func appliedReplicas(f *FakeDependencies) int32 {
 func TestFirstStoreAlone(t *testing.T) {
 	f, c := NewFakeDependencies(), Cluster("demo")
 	syncOnce(t, f, c, nil)
-	assert.Equal(t, []string{"apply Service demo-store-peer", "apply PodDisruptionBudget demo-store", "apply PodDisruptionBudget demo-store-evictable"}, f.Writes(), "no store without a PD")
+	assert.Equal(t, []string{
+		"apply Service demo-store-peer", "apply PodDisruptionBudget demo-store",
+		"apply PodDisruptionBudget demo-store-evictable",
+	}, f.Writes(), "no store without a PD")
 
 	syncOnce(t, f, c, PDState(c))
 	assert.Equal(t, []string{"apply StatefulSet demo-store"}, f.Writes())
@@ -72,7 +75,8 @@ func TestHealthyClusterNeedsNoWrites(t *testing.T) {
 func TestPDNotAnswering(t *testing.T) {
 	c := clusterWithStores(3)
 	for name, state := range map[string]*pdstate.Snapshot{
-		"never answered": nil, "unreachable": PDState(c, Stores(3), Unreachable), "stale": PDState(c, Stores(3), Stale), "a newly elected leader": PDState(c, Stores(3), NewlyElectedLeader),
+		"never answered": nil, "unreachable": PDState(c, Stores(3), Unreachable), "stale": PDState(c, Stores(3), Stale),
+		"a newly elected leader": PDState(c, Stores(3), NewlyElectedLeader),
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := Settled(c)
@@ -134,23 +138,73 @@ func TestReportStores(t *testing.T) {
 		state         *pdstate.Snapshot
 		wait, problem manager.Cause
 	}{
-		"all is well": {PDState(c, Stores(3)), manager.Cause{}, manager.Cause{}},
-		"a silent store": {PDState(c, Stores(3), SetStore(2, NotReporting)), manager.Cause{},
-			manager.Cause{Reason: v1alpha1.ReasonStoreDown, Message: "store 2 in pod demo-store-1 does not report to PD; the store will be replaced unless it reports again within spec.store.failover.period"}},
-		"a full disk": {PDState(c, Stores(3), SetStore(2, func(s *pdapi.Store) { s.Capacity, s.Available = 1000, 199 })), manager.Cause{},
-			manager.Cause{Reason: v1alpha1.ReasonStoreFull, Message: "store 2 in pod demo-store-1 has a disk that is more than 80 % full, so PD gives it no new replicas; grow its volume, free disk space, or add stores"}},
-		"a disk that is nearly full": {PDState(c, Stores(3), SetStore(2, func(s *pdapi.Store) { s.Capacity, s.Available = 1000, 200 })), manager.Cause{}, manager.Cause{}},
-		"a store that is known for long and was never heard": {PDState(c, Stores(3), SetStore(3, NoHeartbeatYet)), manager.Cause{},
-			manager.Cause{Reason: v1alpha1.ReasonStoreDown, Message: "store 3 in pod demo-store-2 does not report to PD; it is replaced once PD has moved its replicas to other stores, which begins after spec.pd.config.maxStoreDownTime"}},
-		"a store that has just registered": {PDState(c, Stores(3), SetStore(3, NoHeartbeatYet), registeredAgo(3, 10*time.Second)),
-			manager.Cause{Reason: v1alpha1.ReasonWaitingForStores, Message: "waiting for store 3 in pod demo-store-2 to report to PD for the first time"}, manager.Cause{}},
-		"a store that has registered and is silent": {PDState(c, Stores(3), SetStore(3, NoHeartbeatYet), registeredAgo(3, time.Minute)), manager.Cause{},
-			manager.Cause{Reason: v1alpha1.ReasonStoreDown, Message: "store 3 in pod demo-store-2 does not report to PD; the store will be replaced unless it reports again within spec.store.failover.period"}},
-		"all stores are silent": {PDState(c, Stores(3), SetStore(1, NotReporting), SetStore(2, NotReporting), SetStore(3, NoHeartbeatYet)), manager.Cause{},
-			manager.Cause{Reason: v1alpha1.ReasonStoreDown, Message: "none of the 3 stores reports to PD, though PD answers the operator; they may still serve requests, so none is restarted or replaced; " +
-				"check cluster DNS, Service demo-pd-peer and network policies"}},
-		"cells without all replicas": {PDState(c, Stores(2), func(c *v1alpha1.CellCluster, s *pdstate.Snapshot) { s.Stores = append(s.Stores, Store(3, 2)) }),
-			manager.Cause{Reason: v1alpha1.ReasonWaitingForReplicas, Message: "8 of 8 cells do not have all their replicas yet"}, manager.Cause{}},
+		"all is well": {state: PDState(c, Stores(3)), wait: manager.Cause{}, problem: manager.Cause{}},
+		"a silent store": {
+			state: PDState(c, Stores(3), SetStore(2, NotReporting)), wait: manager.Cause{},
+			problem: manager.Cause{
+				Reason: v1alpha1.ReasonStoreDown,
+				Message: "store 2 in pod demo-store-1 does not report to PD; " +
+					"the store will be replaced unless it reports again within spec.store.failover.period",
+			},
+		},
+		"a full disk": {
+			state: PDState(c, Stores(3), SetStore(2, func(s *pdapi.Store) { s.Capacity, s.Available = 1000, 199 })),
+			wait:  manager.Cause{},
+			problem: manager.Cause{
+				Reason: v1alpha1.ReasonStoreFull,
+				Message: "store 2 in pod demo-store-1 has a disk that is more than 80 % full, " +
+					"so PD gives it no new replicas; grow its volume, free disk space, or add stores",
+			},
+		},
+		"a disk that is nearly full": {
+			state: PDState(c, Stores(3), SetStore(2, func(s *pdapi.Store) { s.Capacity, s.Available = 1000, 200 })),
+			wait:  manager.Cause{}, problem: manager.Cause{},
+		},
+		"a store that is known for long and was never heard": {
+			state: PDState(c, Stores(3), SetStore(3, NoHeartbeatYet)), wait: manager.Cause{},
+			problem: manager.Cause{
+				Reason: v1alpha1.ReasonStoreDown,
+				Message: "store 3 in pod demo-store-2 does not report to PD; it is replaced once PD has moved its " +
+					"replicas to other stores, which begins after spec.pd.config.maxStoreDownTime",
+			},
+		},
+		"a store that has just registered": {
+			state: PDState(c, Stores(3), SetStore(3, NoHeartbeatYet), registeredAgo(3, 10*time.Second)),
+			wait: manager.Cause{
+				Reason:  v1alpha1.ReasonWaitingForStores,
+				Message: "waiting for store 3 in pod demo-store-2 to report to PD for the first time",
+			},
+			problem: manager.Cause{},
+		},
+		"a store that has registered and is silent": {
+			state: PDState(c, Stores(3), SetStore(3, NoHeartbeatYet), registeredAgo(3, time.Minute)),
+			wait:  manager.Cause{},
+			problem: manager.Cause{
+				Reason: v1alpha1.ReasonStoreDown,
+				Message: "store 3 in pod demo-store-2 does not report to PD; " +
+					"the store will be replaced unless it reports again within spec.store.failover.period",
+			},
+		},
+		"all stores are silent": {
+			state: PDState(c, Stores(3), SetStore(1, NotReporting), SetStore(2, NotReporting),
+				SetStore(3, NoHeartbeatYet)),
+			wait: manager.Cause{},
+			problem: manager.Cause{
+				Reason: v1alpha1.ReasonStoreDown,
+				Message: "none of the 3 stores reports to PD, though PD answers the operator; " +
+					"they may still serve requests, so none is restarted or replaced; " +
+					"check cluster DNS, Service demo-pd-peer and network policies",
+			},
+		},
+		"cells without all replicas": {
+			state: PDState(c, Stores(2), func(c *v1alpha1.CellCluster, s *pdstate.Snapshot) {
+				s.Stores = append(s.Stores, Store(3, 2))
+			}),
+			wait: manager.Cause{
+				Reason: v1alpha1.ReasonWaitingForReplicas, Message: "8 of 8 cells do not have all their replicas yet",
+			},
+			problem: manager.Cause{},
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -186,11 +240,16 @@ func TestProblemsAreReported(t *testing.T) {
 	assert.Contains(t, r.Problems[0].Message, `spec.store.storageClassName: StorageClass "fast" does not exist`)
 
 	f = NewFakeDependencies()
-	f.Services.SetError(controltest.Apply, &control.ConflictError{Kind: "Service", Name: "demo-store-peer", Cause: "it has no owner"})
+	f.Services.SetError(controltest.Apply, &control.ConflictError{
+		Kind: "Service", Name: "demo-store-peer", Cause: "it has no owner",
+	})
 	r, err := store.NewMemberManager(f.Controls).Sync(t.Context(), f.Observe(c, nil))
 	require.Error(t, err)
 	assert.Equal(t, v1alpha1.ReasonNameConflict, r.Problems[0].Reason)
-	assert.Equal(t, []string{"apply PodDisruptionBudget demo-store", "apply PodDisruptionBudget demo-store-evictable", "apply StatefulSet demo-store"}, f.Writes(), "the rest goes on")
+	assert.Equal(t, []string{
+		"apply PodDisruptionBudget demo-store", "apply PodDisruptionBudget demo-store-evictable",
+		"apply StatefulSet demo-store",
+	}, f.Writes(), "the rest goes on")
 }
 
 // A store that a bad spec broke is restarted with the corrected one, although the cluster is unhealthy and PD
@@ -198,10 +257,14 @@ func TestProblemsAreReported(t *testing.T) {
 func TestRepair(t *testing.T) {
 	c := clusterWithStores(3)
 	f := Settled(c)
-	f.Add(Pod(c, naming.Store, 1, Crashing(1, "x"), AtLocation("z", "r"), Outdated), Pod(c, naming.Store, 2, Crashing(1, "x"), AtLocation("z", "r"), Outdated))
+	f.Add(Pod(c, naming.Store, 1, Crashing(1, "x"), AtLocation("z", "r"), Outdated),
+		Pod(c, naming.Store, 2, Crashing(1, "x"), AtLocation("z", "r"), Outdated))
 	r := syncOnce(t, f, c, nil)
 	assert.Equal(t, []string{"delete Pod demo-store-1"}, f.Writes(), "one at a time")
-	assert.Contains(t, r.Waits, manager.Cause{Reason: v1alpha1.ReasonRepairing, Message: "restarting pod demo-store-1 with the corrected spec, since it is not ready"})
+	assert.Contains(t, r.Waits, manager.Cause{
+		Reason:  v1alpha1.ReasonRepairing,
+		Message: "restarting pod demo-store-1 with the corrected spec, since it is not ready",
+	})
 	f.Add(Pod(c, naming.Store, 1, Terminating))
 	syncOnce(t, f, c, nil)
 	assert.Empty(t, f.Writes())

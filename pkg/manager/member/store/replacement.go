@@ -59,12 +59,15 @@ func nextRecreation(c *observed.Cluster, when *manager.Conditions) *manager.Step
 		id := replacedStoreID(c, m)
 		switch {
 		case m.ClaimTerminating() && m.Store != nil:
-			// A new store has started on the terminating volume. It is drained first, like any store whose claim is deleted.
+			// A new store has started on the terminating volume. It is drained first, like any store whose claim is
+			// deleted.
 		case m.Store != nil:
 			// The volume was wiped, and a new store could start on it as soon as the old one was a tombstone.
-			return replacement.step(m, keepVolume, "pod %s already has a new store in place of store %d, so it is not replaced", m.Name, id)
+			return replacement.step(m, keepVolume,
+				"pod %s already has a new store in place of store %d, so it is not replaced", m.Name, id)
 		case !m.ClaimTerminating():
-			return replacement.step(m, deleteClaim, "replacing store %d in pod %s: deleting its volume claim and the pod", id, m.Name)
+			return replacement.step(m, deleteClaim,
+				"replacing store %d in pod %s: deleting its volume claim and the pod", id, m.Name)
 		case m.Pod != nil && m.Pod.DeletionTimestamp == nil:
 			return replacement.step(m, deletePod, "replacing store %d in pod %s: deleting the pod", id, m.Name)
 		}

@@ -32,11 +32,19 @@ func (Scaler) Replicas(c *observed.Cluster) (replicas int32, wait manager.Cause)
 		}
 		return want, manager.Cause{}
 	case !c.IsPDAvailable():
-		return have, manager.Cause{Reason: v1alpha1.ReasonWaitingForPD, Message: "waiting to start stores: PD is not available yet"}
+		return have, manager.Cause{
+			Reason: v1alpha1.ReasonWaitingForPD, Message: "waiting to start stores: PD is not available yet",
+		}
 	case c.PDState.System.AlreadyBootstrapped:
-		return max(have, 1), manager.Cause{Reason: v1alpha1.ReasonWaitingForBootstrap, Message: "recording that the first store has created the first cells"}
+		return max(have, 1), manager.Cause{
+			Reason:  v1alpha1.ReasonWaitingForBootstrap,
+			Message: "recording that the first store has created the first cells",
+		}
 	default:
-		return max(have, 1), manager.Cause{Reason: v1alpha1.ReasonWaitingForBootstrap, Message: "waiting for the first store to create the first cells"}
+		return max(have, 1), manager.Cause{
+			Reason:  v1alpha1.ReasonWaitingForBootstrap,
+			Message: "waiting for the first store to create the first cells",
+		}
 	}
 }
 

@@ -46,32 +46,88 @@ func TestDecideReplicas(t *testing.T) {
 		want    int32
 		reason  string
 	}{
-		"PD has not answered":                              {fresh, noStatefulSet, nil, nil, 0, v1alpha1.ReasonWaitingForPD},
-		"PD does not answer":                               {fresh, noStatefulSet, PDState(fresh, Unreachable), nil, 0, v1alpha1.ReasonWaitingForPD},
-		"PD is ready: one":                                 {fresh, noStatefulSet, PDState(fresh), nil, 1, v1alpha1.ReasonWaitingForBootstrap},
-		"one is starting":                                  {fresh, 1, PDState(fresh), nil, 1, v1alpha1.ReasonWaitingForBootstrap},
-		"one is starting and PD went silent":               {fresh, 1, PDState(fresh, Unreachable), nil, 1, v1alpha1.ReasonWaitingForPD},
-		"bootstrapped and not yet recorded":                {fresh, 1, PDState(fresh, Stores(1)), nil, 1, v1alpha1.ReasonWaitingForBootstrap},
-		"a set that was made larger by hand":               {fresh, 3, PDState(fresh), nil, 3, v1alpha1.ReasonWaitingForBootstrap},
-		"recorded: all":                                    {clusterWithStores(3), 1, PDState(fresh, Stores(1)), nil, 3, ""},
-		"recorded, PD silent: all the same":                {clusterWithStores(3), 1, nil, nil, 3, ""},
-		"more are wanted":                                  {clusterWithStores(5), 3, PDState(fresh, Stores(3)), nil, 5, ""},
-		"fewer are wanted: they are removed one at a time": {clusterWithStores(3), 5, PDState(fresh, Stores(5)), nil, 5, ""},
-		"a stray claim":                                    {clusterWithStores(3), 3, PDState(fresh, Stores(3)), func(f *FakeDependencies) { f.Add(Claim(fresh, naming.Store, 99)) }, 3, ""},
-		"a claim of a store that PD lists":                 {clusterWithStores(3), 3, PDState(fresh, Stores(4)), func(f *FakeDependencies) { f.Add(Claim(fresh, naming.Store, 3)) }, 4, ""},
-		"a removal has begun":                              {clusterWithStores(5), 5, PDState(fresh, Stores(5), SetStore(5, InState(pdapi.Down))), nil, 5, ""},
-		"a removed store's volume is in the way":           {clusterWithStores(6), 3, PDState(fresh, Stores(3)), func(f *FakeDependencies) { f.Add(Claim(fresh, naming.Store, 4, Retired)) }, 4, v1alpha1.ReasonWaitingForVolume},
-		"a set that is gone comes back with its pods":      {clusterWithStores(3), noStatefulSet, PDState(fresh, Stores(5)), func(f *FakeDependencies) { f.Add(Pod(fresh, naming.Store, 4)) }, 5, ""},
-		"a set that is gone comes back with its claims": {clusterWithStores(3), noStatefulSet, PDState(fresh, Stores(5), SetStore(5, InState(pdapi.Tombstone))), func(f *FakeDependencies) {
-			f.Add(Claim(fresh, naming.Store, 3), Claim(fresh, naming.Store, 4, Retired))
-		}, 4, ""},
-		"a set that is gone comes back with a store that is being drained": {clusterWithStores(3), noStatefulSet, PDState(fresh, Stores(5), SetStore(5, InState(pdapi.Down))), func(f *FakeDependencies) {
-			f.Add(Claim(fresh, naming.Store, 3), Claim(fresh, naming.Store, 4, Retired))
-		}, 5, ""},
-		"a set that is gone comes back with all that may be, before PD is asked": {clusterWithStores(3), noStatefulSet, nil, func(f *FakeDependencies) {
-			f.Add(Claim(fresh, naming.Store, 3), Claim(fresh, naming.Store, 4, Retired))
-		}, 5, ""},
-		"a set that is gone with all it had": {clusterWithStores(3), noStatefulSet, PDState(fresh, Stores(3)), nil, 3, ""},
+		"PD has not answered": {cluster: fresh, have: noStatefulSet, reason: v1alpha1.ReasonWaitingForPD},
+		"PD does not answer": {
+			cluster: fresh, have: noStatefulSet, state: PDState(fresh, Unreachable),
+			reason: v1alpha1.ReasonWaitingForPD,
+		},
+		"PD is ready: one": {
+			cluster: fresh, have: noStatefulSet, state: PDState(fresh), want: 1,
+			reason: v1alpha1.ReasonWaitingForBootstrap,
+		},
+		"one is starting": {
+			cluster: fresh, have: 1, state: PDState(fresh), want: 1, reason: v1alpha1.ReasonWaitingForBootstrap,
+		},
+		"one is starting and PD went silent": {
+			cluster: fresh, have: 1, state: PDState(fresh, Unreachable), want: 1, reason: v1alpha1.ReasonWaitingForPD,
+		},
+		"bootstrapped and not yet recorded": {
+			cluster: fresh, have: 1, state: PDState(fresh, Stores(1)), want: 1,
+			reason: v1alpha1.ReasonWaitingForBootstrap,
+		},
+		"a set that was made larger by hand": {
+			cluster: fresh, have: 3, state: PDState(fresh), want: 3, reason: v1alpha1.ReasonWaitingForBootstrap,
+		},
+		"recorded: all": {
+			cluster: clusterWithStores(3), have: 1, state: PDState(fresh, Stores(1)), want: 3,
+		},
+		"recorded, PD silent: all the same": {cluster: clusterWithStores(3), have: 1, want: 3},
+		"more are wanted": {
+			cluster: clusterWithStores(5), have: 3, state: PDState(fresh, Stores(3)), want: 5,
+		},
+		"fewer are wanted: they are removed one at a time": {
+			cluster: clusterWithStores(3), have: 5, state: PDState(fresh, Stores(5)), want: 5,
+		},
+		"a stray claim": {
+			cluster: clusterWithStores(3), have: 3, state: PDState(fresh, Stores(3)),
+			add: func(f *FakeDependencies) { f.Add(Claim(fresh, naming.Store, 99)) }, want: 3,
+		},
+		"a claim of a store that PD lists": {
+			cluster: clusterWithStores(3), have: 3, state: PDState(fresh, Stores(4)),
+			add: func(f *FakeDependencies) { f.Add(Claim(fresh, naming.Store, 3)) }, want: 4,
+		},
+		"a removal has begun": {
+			cluster: clusterWithStores(5), have: 5, state: PDState(fresh, Stores(5), SetStore(5, InState(pdapi.Down))),
+			want: 5,
+		},
+		"a removed store's volume is in the way": {
+			cluster: clusterWithStores(6), have: 3, state: PDState(fresh, Stores(3)),
+			add: func(f *FakeDependencies) { f.Add(Claim(fresh, naming.Store, 4, Retired)) }, want: 4,
+			reason: v1alpha1.ReasonWaitingForVolume,
+		},
+		"a set that is gone comes back with its pods": {
+			cluster: clusterWithStores(3), have: noStatefulSet, state: PDState(fresh, Stores(5)),
+			add: func(f *FakeDependencies) { f.Add(Pod(fresh, naming.Store, 4)) }, want: 5,
+		},
+		"a set that is gone comes back with its claims": {
+			cluster: clusterWithStores(3),
+			have:    noStatefulSet,
+			state:   PDState(fresh, Stores(5), SetStore(5, InState(pdapi.Tombstone))),
+			add: func(f *FakeDependencies) {
+				f.Add(Claim(fresh, naming.Store, 3), Claim(fresh, naming.Store, 4, Retired))
+			},
+			want: 4,
+		},
+		"a set that is gone comes back with a store that is being drained": {
+			cluster: clusterWithStores(3),
+			have:    noStatefulSet,
+			state:   PDState(fresh, Stores(5), SetStore(5, InState(pdapi.Down))),
+			add: func(f *FakeDependencies) {
+				f.Add(Claim(fresh, naming.Store, 3), Claim(fresh, naming.Store, 4, Retired))
+			},
+			want: 5,
+		},
+		"a set that is gone comes back with all that may be, before PD is asked": {
+			cluster: clusterWithStores(3),
+			have:    noStatefulSet,
+			add: func(f *FakeDependencies) {
+				f.Add(Claim(fresh, naming.Store, 3), Claim(fresh, naming.Store, 4, Retired))
+			},
+			want: 5,
+		},
+		"a set that is gone with all it had": {
+			cluster: clusterWithStores(3), have: noStatefulSet, state: PDState(fresh, Stores(3)), want: 3,
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

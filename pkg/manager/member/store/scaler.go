@@ -84,7 +84,9 @@ func nextRemovalInProgress(c *observed.Cluster, _ *manager.Conditions) *manager.
 		return removal.step(last, retireVolume, removal.marking, last.Store.ID, last.Name)
 	case last.State == observed.Draining:
 		if why := OthersHaveRoom(c, last); have < want && why != nil && c.AreStoresKnown() {
-			return removal.step(last, keepVolume, "replacing store %d in pod %s instead of removing it, so that stores can be added: %s", last.Store.ID, last.Name, why)
+			return removal.step(last, keepVolume,
+				"replacing store %d in pod %s instead of removing it, so that stores can be added: %s",
+				last.Store.ID, last.Name, why)
 		}
 		return removal.drainStep(c, last)
 	case last.IsRetired() && !c.AreStoresKnown():
@@ -101,7 +103,8 @@ func nextRemovalInProgress(c *observed.Cluster, _ *manager.Conditions) *manager.
 	case last.Claim == nil:
 		return removal.step(last, RemovePod, "removing %s: removing pod %s, %s", storesToRemove(c), last.Name, why)
 	}
-	return removal.step(last, retireVolume, "removing %s: retiring the volume of pod %s, %s", storesToRemove(c), last.Name, why)
+	return removal.step(last, retireVolume, "removing %s: retiring the volume of pod %s, %s",
+		storesToRemove(c), last.Name, why)
 }
 
 // unusedReason explains why the highest store can be removed whatever the health of the others: it holds no

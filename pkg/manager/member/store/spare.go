@@ -38,7 +38,8 @@ func runSpare(ctx context.Context, t *manager.Turn) error {
 
 // SpareReason explains why a spare is to be added; "" if none is needed.
 func SpareReason(c *observed.Cluster) string {
-	if c.Store.StatefulSet == nil || !c.IsBootstrapped() || !c.AreStoresKnown() || c.Store.Replicas() < c.Object.Spec.Store.Replicas {
+	if c.Store.StatefulSet == nil || !c.IsBootstrapped() || !c.AreStoresKnown() ||
+		c.Store.Replicas() < c.Object.Spec.Store.Replicas {
 		return ""
 	}
 	if isRemovalUnderWay(c) {
@@ -69,7 +70,8 @@ func spareForFailure(c *observed.Cluster) string {
 	if isUpgradeUnderWay(c) || !areSparesServing(c) {
 		return ""
 	}
-	return fmt.Sprintf("store %d in pod %s has not reported to PD for longer than spec.store.failover.period", candidates[0].Store.ID, candidates[0].Name)
+	return fmt.Sprintf("store %d in pod %s has not reported to PD for longer than spec.store.failover.period",
+		candidates[0].Store.ID, candidates[0].Name)
 }
 
 // spareForDrain asks for a spare if a store is being drained and too few others are up to take over its data.
@@ -78,7 +80,8 @@ func spareForDrain(c *observed.Cluster) string {
 		return ""
 	}
 	if draining := storesDrainingForReplacement(c); len(draining) > 0 {
-		return fmt.Sprintf("store %d in pod %s is being drained, and too few other stores are up to take over its data", draining[0].Store.ID, draining[0].Name)
+		return fmt.Sprintf("store %d in pod %s is being drained, and too few other stores are up to take over "+
+			"its data", draining[0].Store.ID, draining[0].Name)
 	}
 	return ""
 }
@@ -96,7 +99,8 @@ func spareForReplacement(c *observed.Cluster) string {
 	if m == nil || !canAddSpare(c) || c.CheckHealth() != nil || OthersHaveRoom(c, m) == nil {
 		return ""
 	}
-	return fmt.Sprintf("store %d in pod %s is to be replaced, and the other stores cannot take over its data", m.Store.ID, m.Name)
+	return fmt.Sprintf("store %d in pod %s is to be replaced, and the other stores cannot take over its data",
+		m.Store.ID, m.Name)
 }
 
 // canAddSpare reports whether a spare may be added for a store that is drained on request: there is none yet, or the
@@ -121,7 +125,9 @@ func isSparePastFailoverPeriod(c *observed.Cluster, m *observed.Member) bool {
 // areSparesServing reports whether all spares serve, apart from those past the failover period. The next
 // spare waits for the last one.
 func areSparesServing(c *observed.Cluster) bool {
-	return !slices.ContainsFunc(c.Store.Range(c.Object.Spec.Store.Replicas, c.Store.Replicas()), func(m *observed.Member) bool {
-		return !isSparePastFailoverPeriod(c, m) && (m.Pod == nil || !observed.IsPodReady(m.Pod) || m.State != observed.Reporting)
-	})
+	return !slices.ContainsFunc(c.Store.Range(c.Object.Spec.Store.Replicas, c.Store.Replicas()),
+		func(m *observed.Member) bool {
+			return !isSparePastFailoverPeriod(c, m) &&
+				(m.Pod == nil || !observed.IsPodReady(m.Pod) || m.State != observed.Reporting)
+		})
 }

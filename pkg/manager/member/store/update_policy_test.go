@@ -67,9 +67,11 @@ func TestHeldRemovals(t *testing.T) {
 		state []StateModifier
 		want  []string
 	}{
-		"all serve":                      {nil, []string{"remove demo-store-3 and demo-store-4"}},
-		"they may be spares":             {[]StateModifier{SetStore(1, NotReporting)}, nil},
-		"PD drains the last one already": {[]StateModifier{SetStore(5, InState(pdapi.Down))}, []string{"remove demo-store-3"}},
+		"all serve":          {nil, []string{"remove demo-store-3 and demo-store-4"}},
+		"they may be spares": {[]StateModifier{SetStore(1, NotReporting)}, nil},
+		"PD drains the last one already": {
+			[]StateModifier{SetStore(5, InState(pdapi.Down))}, []string{"remove demo-store-3"},
+		},
 	} {
 		c := clusterWithStores(5)
 		f, state := Settled(c), PDState(c, append([]StateModifier{Stores(5)}, test.state...)...)
@@ -85,5 +87,6 @@ func TestHeldUpgradeDelaysNoFailover(t *testing.T) {
 	lost := PDState(c, Stores(3), notReportingFor(2, time.Hour))
 	assert.Empty(t, store.SpareReason(withOutdatedStores(c, 0).Observe(c, lost)))
 	holdUpdates(c)
-	assert.Contains(t, store.SpareReason(withOutdatedStores(c, 0).Observe(c, lost)), "has not reported to PD for longer than spec.store.failover.period")
+	assert.Contains(t, store.SpareReason(withOutdatedStores(c, 0).Observe(c, lost)),
+		"has not reported to PD for longer than spec.store.failover.period")
 }

@@ -67,14 +67,16 @@ func nextUpgrade(c *observed.Cluster, when *manager.Conditions) *manager.Step {
 		step.Action = markPod
 	case overdue && c.Object.Spec.Store.EvictLeaderTimeoutPolicy == v1alpha1.EvictProceed:
 		step.Action = restartNow
-		step.Message = fmt.Sprintf("%s; restarting pod %s with leaders on it, since spec.store.evictLeaderTimeout has passed", progress, target.Name)
+		step.Message = fmt.Sprintf("%s; restarting pod %s with leaders on it, since spec.store.evictLeaderTimeout "+
+			"has passed", progress, target.Name)
 		return step.BlockedBy(why)
 	default:
 		step.Action = evictLeaders
 	}
 	step.Message = fmt.Sprintf("%s; moving the leaders away from pod %s", progress, target.Name)
 	if why == nil && overdue {
-		step.Message += ", for longer than spec.store.evictLeaderTimeout; to restart it anyway, set spec.store.evictLeaderTimeoutPolicy to Proceed"
+		step.Message += ", for longer than spec.store.evictLeaderTimeout; to restart it anyway, " +
+			"set spec.store.evictLeaderTimeoutPolicy to Proceed"
 	}
 	return step.BlockedBy(why)
 }
@@ -112,8 +114,8 @@ func runUpgrade(ctx context.Context, t *manager.Turn) error {
 	return nil
 }
 
-// nextLeaderReturn lets a store lead cells again if its restart or removal was about to begin and may no longer, as when a
-// window closes. Otherwise the time in which its leaders moved away would count in the next window, too.
+// nextLeaderReturn lets a store lead cells again if its restart or removal was about to begin and may no longer, as
+// when a window closes. Otherwise the time in which its leaders moved away would count in the next window, too.
 func nextLeaderReturn(c *observed.Cluster, _ *manager.Conditions) *manager.Step {
 	if c.Store.StatefulSet == nil || !manager.AreUpdatesHeld(c) {
 		return nil
@@ -122,14 +124,17 @@ func nextLeaderReturn(c *observed.Cluster, _ *manager.Conditions) *manager.Step 
 		restarts, leaves := evictingLeadersSince(m.Pod, upgradePurpose(c)), evictingLeadersSince(m.Pod, removal.purpose)
 		begun := m.State == observed.Draining || m.IsRetired() // its removal is finished in any case
 		if m.Pod.DeletionTimestamp == nil && !begun && (!restarts.IsZero() || !leaves.IsZero()) {
-			return &manager.Step{Member: m, Action: endEviction, Message: fmt.Sprintf("updates are held back again, so pod %s may lead cells", m.Name)}
+			return &manager.Step{
+				Member: m, Action: endEviction,
+				Message: fmt.Sprintf("updates are held back again, so pod %s may lead cells", m.Name),
+			}
 		}
 	}
 	return nil
 }
 
-// runLeaderReturn removes the mark of a leader eviction. PD then moves leaders to the store by itself. Another mark lets the
-// status say that the window was too short.
+// runLeaderReturn removes the mark of a leader eviction. PD then moves leaders to the store by itself. Another mark
+// lets the status say that the window was too short.
 func runLeaderReturn(ctx context.Context, t *manager.Turn) error {
 	marks := map[string]*string{naming.AnnotationEvicting: nil, naming.AnnotationInterrupted: new("true")}
 	if err := t.Controls.PodControl.PatchMetadata(ctx, t.Member.Pod, control.Metadata{Annotations: marks}); err != nil {

@@ -75,26 +75,66 @@ func TestDecideUpgrade(t *testing.T) {
 		target  string // "" for no step
 		message string
 	}{
-		"nothing to upgrade":               {c, Settled(c), well, "", "", ""},
-		"a new cluster is not upgraded":    {Cluster("demo"), withOutdatedStores(c, 0), well, "", "", ""},
-		"the highest first":                {c, withOutdatedStores(c, 0, 1, 2), well, "Mark", "demo-store-2", "store 0/3 upgraded; moving the leaders away from pod demo-store-2"},
-		"its leaders are on the move":      {c, marked(2, time.Minute, "", 0, 1, 2), well, "EvictLeaders", "demo-store-2", "moving the leaders away"},
-		"what was begun is ended first":    {c, marked(0, time.Minute, "", 0, 1, 2), well, "EvictLeaders", "demo-store-0", ""},
-		"a mark of an older upgrade":       {c, marked(0, time.Minute, "other", 0, 2), well, "Mark", "demo-store-2", ""},
-		"a mark that is none":              {c, marked(2, time.Minute, "\n", 2), well, "Mark", "demo-store-2", ""},
-		"it takes too long":                {c, marked(2, 11*time.Minute, "", 2), well, "EvictLeaders", "demo-store-2", "for longer than spec.store.evictLeaderTimeout"},
-		"it may take no longer":            {proceeding, marked(2, 11*time.Minute, "", 2), well, "Restart", "demo-store-2", "since spec.store.evictLeaderTimeout has passed"},
-		"not while PD is unknown":          {c, withOutdatedStores(c, 0), PDState(c, Stores(3), Unreachable), "", "demo-store-0", "waiting to restart pod demo-store-0: PD does not answer"},
-		"not under a newly elected leader": {c, withOutdatedStores(c, 0), PDState(c, Stores(3), NewlyElectedLeader), "", "demo-store-0", "waiting to restart pod demo-store-0: "},
-		"not while a store is silent":      {c, withOutdatedStores(c, 0), PDState(c, Stores(3), SetStore(1, NotReporting)), "", "demo-store-0", "waiting to restart pod demo-store-0: store 1 does not report to PD"},
-		"not while a cell lacks a peer": {c, withOutdatedStores(c, 0), PDState(c, Stores(3), func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) {
-			s.Cells[2].Peers = s.Cells[2].Peers[:2]
-		}), "", "demo-store-0", "waiting to restart pod demo-store-0: cell 102 has 2 of 3 replicas"},
-		"not while a PD is not ready": {c, func() *FakeDependencies {
-			f := withOutdatedStores(c, 0)
-			f.Add(Pod(c, naming.PD, 1, Running))
-			return f
-		}(), well, "", "demo-store-0", "waiting to restart pod demo-store-0: pod demo-pd-1 is not ready"},
+		"nothing to upgrade":            {cluster: c, fakes: Settled(c), state: well},
+		"a new cluster is not upgraded": {cluster: Cluster("demo"), fakes: withOutdatedStores(c, 0), state: well},
+		"the highest first": {
+			cluster: c, fakes: withOutdatedStores(c, 0, 1, 2), state: well, do: "Mark", target: "demo-store-2",
+			message: "store 0/3 upgraded; moving the leaders away from pod demo-store-2",
+		},
+		"its leaders are on the move": {
+			cluster: c, fakes: marked(2, time.Minute, "", 0, 1, 2), state: well, do: "EvictLeaders",
+			target: "demo-store-2", message: "moving the leaders away",
+		},
+		"what was begun is ended first": {
+			cluster: c, fakes: marked(0, time.Minute, "", 0, 1, 2), state: well, do: "EvictLeaders",
+			target: "demo-store-0",
+		},
+		"a mark of an older upgrade": {
+			cluster: c, fakes: marked(0, time.Minute, "other", 0, 2), state: well, do: "Mark", target: "demo-store-2",
+		},
+		"a mark that is none": {
+			cluster: c, fakes: marked(2, time.Minute, "\n", 2), state: well, do: "Mark", target: "demo-store-2",
+		},
+		"it takes too long": {
+			cluster: c, fakes: marked(2, 11*time.Minute, "", 2), state: well, do: "EvictLeaders",
+			target: "demo-store-2", message: "for longer than spec.store.evictLeaderTimeout",
+		},
+		"it may take no longer": {
+			cluster: proceeding, fakes: marked(2, 11*time.Minute, "", 2), state: well, do: "Restart",
+			target: "demo-store-2", message: "since spec.store.evictLeaderTimeout has passed",
+		},
+		"not while PD is unknown": {
+			cluster: c, fakes: withOutdatedStores(c, 0), state: PDState(c, Stores(3), Unreachable),
+			target: "demo-store-0", message: "waiting to restart pod demo-store-0: PD does not answer",
+		},
+		"not under a newly elected leader": {
+			cluster: c, fakes: withOutdatedStores(c, 0), state: PDState(c, Stores(3), NewlyElectedLeader),
+			target: "demo-store-0", message: "waiting to restart pod demo-store-0: ",
+		},
+		"not while a store is silent": {
+			cluster: c, fakes: withOutdatedStores(c, 0), state: PDState(c, Stores(3), SetStore(1, NotReporting)),
+			target: "demo-store-0", message: "waiting to restart pod demo-store-0: store 1 does not report to PD",
+		},
+		"not while a cell lacks a peer": {
+			cluster: c,
+			fakes:   withOutdatedStores(c, 0),
+			state: PDState(c, Stores(3), func(_ *v1alpha1.CellCluster, s *pdstate.Snapshot) {
+				s.Cells[2].Peers = s.Cells[2].Peers[:2]
+			}),
+			target:  "demo-store-0",
+			message: "waiting to restart pod demo-store-0: cell 102 has 2 of 3 replicas",
+		},
+		"not while a PD is not ready": {
+			cluster: c,
+			fakes: func() *FakeDependencies {
+				f := withOutdatedStores(c, 0)
+				f.Add(Pod(c, naming.PD, 1, Running))
+				return f
+			}(),
+			state:   well,
+			target:  "demo-store-0",
+			message: "waiting to restart pod demo-store-0: pod demo-pd-1 is not ready",
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -139,9 +179,11 @@ func newFixture(t *testing.T, c *v1alpha1.CellCluster, f *FakeDependencies) *fix
 
 // deps returns what operations act with.
 func (r *fixture) deps() *manager.Deps {
-	return &manager.Deps{Controls: r.Controls, NewClient: r.client, Requeue: func(_ *observed.Cluster, after time.Duration) {
-		r.requeues = append(r.requeues, after)
-	}}
+	return &manager.Deps{
+		Controls: r.Controls, NewClient: r.client, Requeue: func(_ *observed.Cluster, after time.Duration) {
+			r.requeues = append(r.requeues, after)
+		},
+	}
 }
 
 // operation returns an operation from the table.
@@ -214,7 +256,9 @@ func TestUpgradeMovesLeadersFirst(t *testing.T) {
 	}
 	assert.Equal(t, manager.Action("EvictLeaders"), r.runStep(u).Action)
 	assert.Equal(t, []string{"delete Pod demo-store-1"}, r.Writes())
-	assert.Equal(t, []string{"Normal RollingUpdate: Restarted pod demo-store-1 with the new spec; it still led 0 cells"}, r.Events.All())
+	assert.Equal(t,
+		[]string{"Normal RollingUpdate: Restarted pod demo-store-1 with the new spec; it still led 0 cells"},
+		r.Events.All())
 }
 
 // proceedOnTimeout lets an upgrade continue although leaders have not moved in time.
@@ -225,7 +269,9 @@ func proceedOnTimeout(c *v1alpha1.CellCluster) {
 // An upgrade does not wait for leaders that no other store can take, nor for any leader beyond the timeout.
 func TestUpgradeWithLeaders(t *testing.T) {
 	t.Run("single replicas", func(t *testing.T) {
-		c := Cluster("demo", Bootstrapped, func(c *v1alpha1.CellCluster) { c.Spec.PD.Config.MaxReplicas = new(int32(1)) })
+		c := Cluster("demo", Bootstrapped, func(c *v1alpha1.CellCluster) {
+			c.Spec.PD.Config.MaxReplicas = new(int32(1))
+		})
 		r := newFixture(t, c, withOutdatedStores(c, 0))
 		u := operation("UpgradeStore")
 		require.Positive(t, r.leaderCount(0))

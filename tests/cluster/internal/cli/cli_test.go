@@ -27,11 +27,17 @@ func TestParseControllers(t *testing.T) {
 		want      []string
 		wantErr   string
 	}{
-		{"none", nil, 0, nil, ""},
-		{"short names", []string{"controller-manager", "scheduler", "kwok"}, 5, []string{render.ControllerManager, render.Scheduler, render.Kwok}, ""},
-		{"full name, twice", []string{"kube-scheduler", "scheduler"}, 0, []string{render.Scheduler}, ""},
-		{"unknown", []string{"kubelet"}, 0, nil, "--with kubelet"},
-		{"fake nodes that nobody plays", []string{"scheduler"}, 5, nil, "add kwok to --with"},
+		{name: "none"},
+		{
+			name: "short names", with: []string{"controller-manager", "scheduler", "kwok"}, fakeNodes: 5,
+			want: []string{render.ControllerManager, render.Scheduler, render.Kwok},
+		},
+		{name: "full name, twice", with: []string{"kube-scheduler", "scheduler"}, want: []string{render.Scheduler}},
+		{name: "unknown", with: []string{"kubelet"}, wantErr: "--with kubelet"},
+		{
+			name: "fake nodes that nobody plays", with: []string{"scheduler"}, fakeNodes: 5,
+			wantErr: "add kwok to --with",
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -16,19 +16,25 @@ import (
 func (a *app) newNodeCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "node", Short: "Do to nodes what happens to nodes"}
 	cmd.AddCommand(a.newNodeStopCommand(), a.newNodeAddCommand(),
-		a.newNodeActionCommand("start NAME", "Start a stopped node; returns when it is Ready", (*cluster.Cluster).StartNode),
-		a.newNodeActionCommand("cut NAME", "Pull a node's cable: it runs on, and nobody reaches it", (*cluster.Cluster).CutNode),
+		a.newNodeActionCommand("start NAME", "Start a stopped node; returns when it is Ready",
+			(*cluster.Cluster).StartNode),
+		a.newNodeActionCommand("cut NAME", "Pull a node's cable: it runs on, and nobody reaches it",
+			(*cluster.Cluster).CutNode),
 		a.newNodeActionCommand("join NAME", "Plug the cable in again", (*cluster.Cluster).JoinNode))
 	return cmd
 }
 
-func (a *app) newNodeActionCommand(use, short string, do func(*cluster.Cluster, context.Context, string) error) *cobra.Command {
+func (a *app) newNodeActionCommand(
+	use, short string, do func(*cluster.Cluster, context.Context, string) error,
+) *cobra.Command {
 	return &cobra.Command{
 		Use:   use,
 		Short: short,
 		Args:  cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.changeCluster(cmd.Context(), func(c *cluster.Cluster) error { return do(c, cmd.Context(), args[0]) })
+			return a.changeCluster(cmd.Context(), func(c *cluster.Cluster) error {
+				return do(c, cmd.Context(), args[0])
+			})
 		},
 	}
 }
@@ -40,7 +46,9 @@ func (a *app) newNodeStopCommand() *cobra.Command {
 		Short: "Cut a node's power: its pods and programs end at once",
 		Args:  cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.changeCluster(cmd.Context(), func(c *cluster.Cluster) error { return c.StopNode(args[0], keepPods) })
+			return a.changeCluster(cmd.Context(), func(c *cluster.Cluster) error {
+				return c.StopNode(args[0], keepPods)
+			})
 		},
 	}
 	cmd.Flags().BoolVar(&keepPods, "keep-pods", false, "end kubelet, kube-proxy and containerd only; pods run on")

@@ -26,7 +26,8 @@ type prepareOptions struct {
 
 func (p *prepareOptions) addFlags(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&p.noInstall, "no-install", false, "do not install Debian packages; say only what is missing")
-	cmd.Flags().StringVar(&p.cacheDir, "cache-dir", "", "where built programs are kept (default ~/.cache/cell-operator/bin)")
+	cmd.Flags().StringVar(&p.cacheDir, "cache-dir", "",
+		"where built programs are kept (default ~/.cache/cell-operator/bin)")
 }
 
 // preparedMachine is a machine that is ready for a cluster.
@@ -36,7 +37,9 @@ type preparedMachine struct {
 }
 
 // prepare checks the machine, installs packages if it may, and builds the programs.
-func (a *app) prepare(ctx context.Context, p prepareOptions, purpose doctor.Purpose, wanted []string) (preparedMachine, error) {
+func (a *app) prepare(
+	ctx context.Context, p prepareOptions, purpose doctor.Purpose, wanted []string,
+) (preparedMachine, error) {
 	cache, err := p.openCache()
 	if err != nil {
 		return preparedMachine{}, err
@@ -69,7 +72,9 @@ func (p *prepareOptions) openCache() (*programs.Cache, error) {
 
 // examineMachine examines the machine. If it can install what is missing, it does so and examines the machine
 // again.
-func (a *app) examineMachine(ctx context.Context, p prepareOptions, purpose doctor.Purpose, cache *programs.Cache, wanted []string) ([]doctor.Finding, doctor.Facts, error) {
+func (a *app) examineMachine(
+	ctx context.Context, p prepareOptions, purpose doctor.Purpose, cache *programs.Cache, wanted []string,
+) ([]doctor.Finding, doctor.Facts, error) {
 	look := func() ([]doctor.Finding, doctor.Facts) {
 		facts := doctor.GatherFacts(ctx, nearestExistingDir(stateBase()))
 		facts.Nodes = p.nodes
@@ -150,7 +155,9 @@ func (a *app) newDoctorCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := a.printResult(findings, func(w io.Writer) error { return writeFindings(w, findings) }); err != nil {
+			if err := a.printResult(findings, func(w io.Writer) error {
+				return writeFindings(w, findings)
+			}); err != nil {
 				return err
 			}
 			return doctor.MissingError(findings)

@@ -41,9 +41,10 @@ const (
 func New(out, progress io.Writer) *cobra.Command {
 	a := &app{out: out, progress: progress}
 	root := &cobra.Command{
-		Use:           "cell-cluster",
-		Short:         "A real Kubernetes on one Linux machine",
-		Long:          "Brings up a real Kubernetes on one Linux machine without any container engine: each node is a\nnetwork namespace with a kubelet, a kube-proxy and a containerd of its own.",
+		Use:   "cell-cluster",
+		Short: "A real Kubernetes on one Linux machine",
+		Long: "Brings up a real Kubernetes on one Linux machine without any container engine: each node is a\n" +
+			"network namespace with a kubelet, a kube-proxy and a containerd of its own.",
 		SilenceUsage:  true,
 		SilenceErrors: true,
 		PersistentPreRunE: func(*cobra.Command, []string) error {
@@ -56,10 +57,12 @@ func New(out, progress io.Writer) *cobra.Command {
 	root.SetOut(out)
 	root.SetErr(progress)
 	flags := root.PersistentFlags()
-	flags.StringVar(&a.name, "name", "", fmt.Sprintf("which cluster (default %q, of `apiserver` %q)", defaultName, defaultAPIServerName))
+	flags.StringVar(&a.name, "name", "",
+		fmt.Sprintf("which cluster (default %q, of `apiserver` %q)", defaultName, defaultAPIServerName))
 	flags.StringVar(&a.stateDir, "state-dir", "", "where the cluster keeps its files (default "+stateBase()+"/NAME)")
 	flags.StringVarP(&a.output, "output", "o", outputText, "how results are printed: text or json")
-	root.AddCommand(a.newUpCommand(), a.newDownCommand(), a.newStatusCommand(), a.newKubeconfigCommand(), a.newImageCommand(), a.newNodeCommand(), a.newVolumesCommand(), a.newRunCommand(),
+	root.AddCommand(a.newUpCommand(), a.newDownCommand(), a.newStatusCommand(),
+		a.newKubeconfigCommand(), a.newImageCommand(), a.newNodeCommand(), a.newVolumesCommand(), a.newRunCommand(),
 		a.newBuildCommand(), a.newDoctorCommand(), a.newAPIServerCommand(), a.newInternalCommand())
 	return root
 }

@@ -32,8 +32,10 @@ type upOptions struct {
 
 func (b *upOptions) addFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.IntVar(&b.options.FakeNodes, "kwok-nodes", 0, "further nodes that KWOK plays: their pods become ready and nothing runs")
-	flags.StringArrayVar(&b.extra, "arg", nil, "COMPONENT=--flag=value: a further argument of a component, as in kube-controller-manager=--node-monitor-grace-period=20s")
+	flags.IntVar(&b.options.FakeNodes, "kwok-nodes", 0,
+		"further nodes that KWOK plays: their pods become ready and nothing runs")
+	flags.StringArrayVar(&b.extra, "arg", nil, "COMPONENT=--flag=value: a further argument of a component, "+
+		"as in kube-controller-manager=--node-monitor-grace-period=20s")
 	b.prepare.addFlags(cmd)
 }
 
@@ -57,7 +59,8 @@ func (a *app) newUpCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.IntVar(&b.options.Nodes, "nodes", defaultNodes, "how many nodes")
-	flags.IntVar(&b.options.Zones, "zones", 0, "over how many zones they are spread (default 3, or the number of nodes if that is less)")
+	flags.IntVar(&b.options.Zones, "zones", 0,
+		"over how many zones they are spread (default 3, or the number of nodes if that is less)")
 	flags.IntVar(&b.options.VolumesPerNode, "volumes-per-node", 6, "how many local volumes each node offers")
 	b.addFlags(cmd)
 	return cmd
@@ -117,7 +120,9 @@ func parseControllers(with []string, fakeNodes int) ([]string, error) {
 }
 
 // bringUp checks the machine, builds the missing programs, and brings up the cluster.
-func (a *app) bringUp(ctx context.Context, b upOptions, purpose doctor.Purpose, controllers []string) (cluster.Status, error) {
+func (a *app) bringUp(
+	ctx context.Context, b upOptions, purpose doctor.Purpose, controllers []string,
+) (cluster.Status, error) {
 	begin := time.Now()
 	onHost, fallback := purpose == doctor.ForAPIServer, defaultName
 	if onHost {
@@ -178,7 +183,8 @@ func parseExtraArgs(list []string) (map[string][]string, error) {
 			return nil, fmt.Errorf("--arg %q: use COMPONENT=--flag=value", item)
 		}
 		if !slices.Contains(render.Components, component) {
-			return nil, fmt.Errorf("--arg %q: no component %q: there are %s", item, component, strings.Join(render.Components, ", "))
+			return nil, fmt.Errorf("--arg %q: no component %q: there are %s", item, component,
+				strings.Join(render.Components, ", "))
 		}
 		if extra == nil {
 			extra = map[string][]string{}

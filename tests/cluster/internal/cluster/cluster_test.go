@@ -72,12 +72,31 @@ func TestFindRunningCluster(t *testing.T) {
 		reused  bool
 		wantErr string
 	}{
-		{"whole", func(s *State) { s.Complete, s.Components = true, []Component{alive} }, func(*render.Setup) {}, true, ""},
-		{"other port", func(s *State) { s.Complete = true }, func(s *render.Setup) { s.Ports.API = 1 }, true, ""},
-		{"cut short", func(s *State) { s.Components = []Component{alive} }, func(*render.Setup) {}, false, ""},
-		{"something died", func(s *State) { s.Complete, s.Components = true, []Component{alive, dead} }, func(*render.Setup) {}, false, ""},
-		{"other settings", func(s *State) { s.Complete = true }, func(s *render.Setup) { s.Options.Nodes = 5 }, false, "runs with other settings"},
-		{"other settings of a dead one", func(s *State) { s.Complete, s.Components = true, []Component{dead} }, func(s *render.Setup) { s.Options.Nodes = 5 }, false, ""},
+		{
+			name: "whole", state: func(s *State) { s.Complete, s.Components = true, []Component{alive} },
+			change: func(*render.Setup) {}, reused: true,
+		},
+		{
+			name: "other port", state: func(s *State) { s.Complete = true },
+			change: func(s *render.Setup) { s.Ports.API = 1 }, reused: true,
+		},
+		{
+			name: "cut short", state: func(s *State) { s.Components = []Component{alive} },
+			change: func(*render.Setup) {},
+		},
+		{
+			name: "something died", state: func(s *State) { s.Complete, s.Components = true, []Component{alive, dead} },
+			change: func(*render.Setup) {},
+		},
+		{
+			name: "other settings", state: func(s *State) { s.Complete = true },
+			change: func(s *render.Setup) { s.Options.Nodes = 5 }, wantErr: "runs with other settings",
+		},
+		{
+			name:   "other settings of a dead one",
+			state:  func(s *State) { s.Complete, s.Components = true, []Component{dead} },
+			change: func(s *render.Setup) { s.Options.Nodes = 5 },
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -109,13 +128,17 @@ func TestStartAndAwait(t *testing.T) {
 
 	broken, err := c.startComponent(launchSpec{name: "broken", args: []string{"sh", "-c", "echo no such luck; exit 1"}})
 	require.NoError(t, err)
-	err = broken.await(t.Context(), time.Minute, "wait for it", func(context.Context) error { return errors.New("not ready") })
+	err = broken.await(t.Context(), time.Minute, "wait for it", func(context.Context) error {
+		return errors.New("not ready")
+	})
 	for _, part := range []string{"wait for it", "not ready", "the program ended", "no such luck", broken.Log} {
 		assert.ErrorContains(t, err, part)
 	}
 	assert.Equal(t, []Component{broken.Component}, c.State().deadComponents())
 
-	err = sleeper.await(t.Context(), time.Millisecond, "wait", func(context.Context) error { return errors.New("not ready") })
+	err = sleeper.await(t.Context(), time.Millisecond, "wait", func(context.Context) error {
+		return errors.New("not ready")
+	})
 	assert.ErrorIs(t, err, context.DeadlineExceeded)
 
 	again, err := c.startComponent(launchSpec{name: "broken", args: []string{"true"}})

@@ -52,7 +52,9 @@ func (c *Cluster) startComponent(l launchSpec) (*startedComponent, error) {
 
 // await waits until condition returns no error. If the component ends, await fails at once. Its errors
 // contain the end of the component's log.
-func (r *startedComponent) await(ctx context.Context, timeout time.Duration, what string, condition func(context.Context) error) error {
+func (r *startedComponent) await(
+	ctx context.Context, timeout time.Duration, what string, condition func(context.Context) error,
+) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	err := poll(ctx, r.ended, condition)

@@ -38,10 +38,14 @@ func (c *Cluster) hubNetNS() string {
 // startAPI starts etcd and the apiserver, and waits until the apiserver accepts requests.
 func (c *Cluster) startAPI(ctx context.Context, api *kubeapi.Client) error {
 	setup := c.setup()
-	if _, err := c.startComponent(launchSpec{name: render.Etcd, netns: c.hubNetNS(), args: setup.EtcdArgs()}); err != nil {
+	if _, err := c.startComponent(launchSpec{
+		name: render.Etcd, netns: c.hubNetNS(), args: setup.EtcdArgs(),
+	}); err != nil {
 		return err
 	}
-	apiserver, err := c.startComponent(launchSpec{name: render.APIServer, netns: c.hubNetNS(), args: setup.APIServerArgs()})
+	apiserver, err := c.startComponent(launchSpec{
+		name: render.APIServer, netns: c.hubNetNS(), args: setup.APIServerArgs(),
+	})
 	if err != nil {
 		return err
 	}
@@ -97,7 +101,8 @@ func (c *Cluster) startControllers() error {
 
 // newAPIClient returns an administrator's client, which connects from the machine.
 func (c *Cluster) newAPIClient() (*kubeapi.Client, error) {
-	return kubeapi.New(c.setup().LocalServer(), c.dirs.Cert(render.CertCA), c.dirs.Cert(render.CertAdmin), c.dirs.Key(render.CertAdmin))
+	return kubeapi.New(c.setup().LocalServer(), c.dirs.Cert(render.CertCA), c.dirs.Cert(render.CertAdmin),
+		c.dirs.Key(render.CertAdmin))
 }
 
 // applyObjects applies several objects at a time. If a namespace is missing, it waits, because the apiserver
@@ -129,7 +134,8 @@ func (c *Cluster) fakeNodes() []kubeapi.PlacedObject {
 	options := c.setup().Options
 	var nodes []kubeapi.PlacedObject
 	for i := 1; i <= options.FakeNodes; i++ {
-		nodes = append(nodes, kubeapi.FakeNode(i, options.ZoneCount(), options.Nodes > 0, render.FakeNodeAnnotation, render.FakeNodeValue))
+		nodes = append(nodes, kubeapi.FakeNode(i, options.ZoneCount(), options.Nodes > 0, render.FakeNodeAnnotation,
+			render.FakeNodeValue))
 	}
 	return nodes
 }

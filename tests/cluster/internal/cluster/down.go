@@ -23,7 +23,8 @@ const killTimeout = 20 * time.Second
 // cgroup.
 var ownPrograms = []string{
 	render.Etcd, render.APIServer, render.ControllerManager, render.Scheduler, render.CoreDNS, render.Kwok,
-	render.KubeProxy, render.Kubelet, render.Containerd, "containerd-shim-runc-v2", "runc", "ctr", "cell-cluster", "nsenter",
+	render.KubeProxy, render.Kubelet, render.Containerd, "containerd-shim-runc-v2", "runc", "ctr", "cell-cluster",
+	"nsenter",
 }
 
 // Remove removes everything that belongs to a cluster, whatever state it is in. That includes what a killed
@@ -84,7 +85,8 @@ func checkOwnFolder(dirs layout.Dirs) error {
 		}
 	}
 	if len(entries) > 0 {
-		return fmt.Errorf("%s has files but no %s, so it is no cluster's: choose another --state-dir, or empty it yourself", string(dirs), state)
+		return fmt.Errorf("%s has files but no %s, so it is no cluster's: choose another --state-dir, "+
+			"or empty it yourself", string(dirs), state)
 	}
 	return nil
 }

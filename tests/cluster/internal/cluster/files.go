@@ -36,7 +36,8 @@ func (c *Cluster) writeControlPlane() error {
 	if err != nil {
 		return err
 	}
-	if err := pki.WriteKeyPair(c.dirs.Cert(render.KeyServiceAccount), c.dirs.Key(render.KeyServiceAccount)); err != nil {
+	err = pki.WriteKeyPair(c.dirs.Cert(render.KeyServiceAccount), c.dirs.Key(render.KeyServiceAccount))
+	if err != nil {
 		return err
 	}
 	server := pki.Request{Name: "kube-apiserver", Hosts: render.APIServerHosts()}
@@ -55,7 +56,8 @@ func (c *Cluster) writeControlPlane() error {
 			return err
 		}
 	}
-	resolv := fmt.Sprintf("search svc.%s %[1]s\nnameserver %s\noptions ndots:5\n", layout.DNSDomain, layout.DNSServiceIP)
+	resolv := fmt.Sprintf("search svc.%s %[1]s\nnameserver %s\noptions ndots:5\n",
+		layout.DNSDomain, layout.DNSServiceIP)
 	return writeFiles(map[string]string{
 		c.dirs.Config("Corefile"):        c.setup().Corefile(),
 		c.dirs.Config("resolv.conf"):     "",     // for pods that use the DNS of their node
@@ -76,7 +78,9 @@ func (c *Cluster) writeNode(n layout.Node) error {
 		return err
 	}
 	cert := render.NodeCert(n)
-	request := pki.Request{Name: "system:node:" + n.Name, Groups: []string{"system:nodes"}, Hosts: []string{n.Name, n.IP()}}
+	request := pki.Request{
+		Name: "system:node:" + n.Name, Groups: []string{"system:nodes"}, Hosts: []string{n.Name, n.IP()},
+	}
 	if err := ca.Issue(request, c.dirs.Cert(cert), c.dirs.Key(cert)); err != nil {
 		return err
 	}

@@ -56,8 +56,8 @@ func (c *Cluster) startOnNode(n layout.Node, name string, args []string) error {
 	return err
 }
 
-// restartDeadKubelets restarts the kubelets of the named nodes that have ended, as systemd would. All kubelets of a machine
-// listen on the same socket for device plugins, and one that starts just when another does may end.
+// restartDeadKubelets restarts the kubelets of the named nodes that have ended, as systemd would. All kubelets of a
+// machine listen on the same socket for device plugins, and one that starts just when another does may end.
 func (c *Cluster) restartDeadKubelets(names []string) error {
 	for _, dead := range c.State().deadComponents() {
 		if dead.Name != render.Kubelet || !slices.Contains(names, dead.Node) {
@@ -94,7 +94,8 @@ func (c *Cluster) prepareNode(ctx context.Context, n layout.Node) error {
 // AddNode adds a node and returns when it is Ready. If zone is empty, the node gets the next zone in turn.
 func (c *Cluster) AddNode(ctx context.Context, zone string) (layout.Node, error) {
 	if c.setup().OnHost {
-		return layout.Node{}, errors.New("add node: this is a bare apiserver; fake nodes come with `apiserver up --with kwok --kwok-nodes N`")
+		return layout.Node{}, errors.New("add node: this is a bare apiserver; " +
+			"fake nodes come with `apiserver up --with kwok --kwok-nodes N`")
 	}
 	nodes := c.State().Nodes
 	index := len(nodes) + 1
@@ -260,7 +261,8 @@ func (c *Cluster) awaitNodeLease(ctx context.Context, api *kubeapi.Client, name 
 		var lease struct {
 			Spec struct{ RenewTime time.Time }
 		}
-		if err := api.Get(ctx, "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/"+name, &lease); err != nil {
+		err := api.Get(ctx, "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/"+name, &lease)
+		if err != nil {
 			return err
 		}
 		if lease.Spec.RenewTime.Before(since) {

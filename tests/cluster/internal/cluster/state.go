@@ -59,7 +59,8 @@ var ErrNotFound = errors.New("no such cluster")
 func Load(dirs layout.Dirs) (*Cluster, error) {
 	data, err := os.ReadFile(dirs.StateFile())
 	if errors.Is(err, os.ErrNotExist) {
-		return nil, fmt.Errorf("%w in %s: bring one up with `cell-cluster up`, or say which with --name or --state-dir", ErrNotFound, string(dirs))
+		return nil, fmt.Errorf("%w in %s: bring one up with `cell-cluster up`, "+
+			"or say which with --name or --state-dir", ErrNotFound, string(dirs))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read cluster's state: %w", err)

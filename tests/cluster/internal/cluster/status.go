@@ -128,7 +128,8 @@ func (s Status) Write(out io.Writer) error {
 		if !component.Alive {
 			state = "DEAD"
 		}
-		fmt.Fprintf(w, "%s\t%s\t%d\t%s\t%s\n", component.Name, orDash(component.Node), component.PID, state, component.Log)
+		fmt.Fprintf(w, "%s\t%s\t%d\t%s\t%s\n", component.Name, orDash(component.Node), component.PID,
+			state, component.Log)
 	}
 	for _, component := range s.Components {
 		if component.Alive {

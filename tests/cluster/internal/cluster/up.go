@@ -44,7 +44,8 @@ func Up(ctx context.Context, setup render.Setup, report *Report) (*Cluster, erro
 		err = c.upWithNodes(ctx, setup, report)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w\nwhat runs is left for a look (`cell-cluster status`); the next up or down removes it", err)
+		return nil,
+			fmt.Errorf("%w\nwhat runs is left for a look (`cell-cluster status`); the next up or down removes it", err)
 	}
 	return c, c.update(func(s *State) { s.Complete = true })
 }
@@ -67,7 +68,8 @@ func findRunningCluster(setup render.Setup, report *Report) (*Cluster, error) {
 	wanted := setup
 	wanted.Ports = state.Setup.Ports // chosen anew for each cluster
 	if !reflect.DeepEqual(wanted, state.Setup) {
-		return nil, fmt.Errorf("cluster %s runs with other settings: take it down first (`cell-cluster down --name %[1]s`) or choose another --name", setup.Options.Name)
+		return nil, fmt.Errorf("cluster %s runs with other settings: take it down first (`cell-cluster down --name "+
+			"%[1]s`) or choose another --name", setup.Options.Name)
 	}
 	report.Logf("          cluster %s runs already", setup.Options.Name)
 	return c, nil
@@ -170,7 +172,9 @@ func (c *Cluster) upWithNodes(ctx context.Context, setup render.Setup, report *R
 		})
 	})
 	group.Go(func() error {
-		return report.RunPhase("containerd ready on each node", func() error { return c.forEachRunningNode(ctx, c.prepareNode) })
+		return report.RunPhase("containerd ready on each node", func() error {
+			return c.forEachRunningNode(ctx, c.prepareNode)
+		})
 	})
 	if err := group.Wait(); err != nil {
 		return err
@@ -225,7 +229,9 @@ func (c *Cluster) startHubProxy(nodes []layout.Node) error {
 	if err := writeFiles(map[string]string{c.dirs.Config(render.KubeProxyFile(where)): config}); err != nil {
 		return err
 	}
-	_, err := c.startComponent(launchSpec{name: render.KubeProxy, netns: c.hubNetNS(), args: setup.KubeProxyArgs(where)})
+	_, err := c.startComponent(launchSpec{
+		name: render.KubeProxy, netns: c.hubNetNS(), args: setup.KubeProxyArgs(where),
+	})
 	return err
 }
 
@@ -256,7 +262,8 @@ func (c *Cluster) awaitDNS(ctx context.Context) error {
 	for _, place := range places {
 		group.Go(func() error {
 			return poll(ctx, nil, func(context.Context) error {
-				return dnscheck.Ask(place, layout.DNSServiceIP+":53", "kubernetes.default.svc."+layout.DNSDomain+".", layout.APIServiceIP)
+				return dnscheck.Ask(place, layout.DNSServiceIP+":53", "kubernetes.default.svc."+layout.DNSDomain+".",
+					layout.APIServiceIP)
 			})
 		})
 	}
@@ -266,7 +273,9 @@ func (c *Cluster) awaitDNS(ctx context.Context) error {
 // freePorts finds unused ports on the machine's loopback.
 func freePorts() (render.Ports, error) {
 	var ports render.Ports
-	for _, port := range []*int{&ports.API, &ports.EtcdClient, &ports.EtcdPeer, &ports.ControllerManager, &ports.Scheduler} {
+	for _, port := range []*int{
+		&ports.API, &ports.EtcdClient, &ports.EtcdPeer, &ports.ControllerManager, &ports.Scheduler,
+	} {
 		listener, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 		if err != nil {
 			return ports, fmt.Errorf("find a free port: %w", err)

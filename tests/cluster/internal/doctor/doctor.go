@@ -111,7 +111,8 @@ func Examine(f Facts, purpose Purpose) []Finding {
 	if purpose != ForAPIServer {
 		findings = append(findings, f.checkCNI(), f.checkNetfilter(), f.checkInotify())
 	}
-	return append(findings, f.checkGo(), f.checkSize("memory", f.MemoryMiB, minMemoryMiB), f.checkSize("disk", f.DiskMiB, minDiskMiB))
+	return append(findings, f.checkGo(), f.checkSize("memory", f.MemoryMiB, minMemoryMiB),
+		f.checkSize("disk", f.DiskMiB, minDiskMiB))
 }
 
 // Packages lists the Debian packages that would fix the findings, each once.
@@ -171,7 +172,8 @@ func (f Facts) checkRoot() Finding {
 		finding.Level, finding.Message = Missing, "nodes are network namespaces with mounts, which only root may make"
 		finding.Remedy = "run it with sudo, or use kind: make demo CLUSTER=kind"
 	case f.Capabilities&needed != needed:
-		finding.Level, finding.Message = Missing, "root here lacks CAP_NET_ADMIN or CAP_SYS_ADMIN, as in an unprivileged container"
+		finding.Level, finding.Message = Missing,
+			"root here lacks CAP_NET_ADMIN or CAP_SYS_ADMIN, as in an unprivileged container"
 		finding.Remedy = "run it on the machine itself or in a privileged container"
 	}
 	return finding
@@ -191,7 +193,8 @@ func (f Facts) checkKernel() Finding {
 	}
 	if finding.Level == OK && !f.Overlay {
 		finding.Subject, finding.Level = "overlayfs", Warning
-		finding.Message, finding.Remedy = "not offered by the kernel: images are copied whole for each container", "modprobe overlay"
+		finding.Message, finding.Remedy = "not offered by the kernel: images are copied whole for each container",
+			"modprobe overlay"
 	}
 	return finding
 }
@@ -208,7 +211,8 @@ func (f Facts) checkProgram(p program) Finding {
 func (f Facts) checkCNI() Finding {
 	finding := Finding{Subject: "CNI plugins", Level: OK, Message: f.CNIBin}
 	if f.CNIBin == "" {
-		finding.Level, finding.Message = Missing, "no folder with "+strings.Join(CNIPlugins, ", ")+" found; they connect pods"
+		finding.Level, finding.Message = Missing,
+			"no folder with "+strings.Join(CNIPlugins, ", ")+" found; they connect pods"
 		finding.Remedy, finding.Package = f.installHint(cniPackage), cniPackage
 	}
 	return finding

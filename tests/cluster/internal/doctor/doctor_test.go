@@ -15,7 +15,8 @@ import (
 // soundMachine describes a machine that lacks nothing.
 func soundMachine() Facts {
 	f := Facts{
-		Root: true, Distribution: "debian", Programs: map[string]string{}, CNIBin: "/opt/cni/bin", GoVersion: "go1.26.8", NeedsGo: true,
+		Root: true, Distribution: "debian", Programs: map[string]string{}, CNIBin: "/opt/cni/bin",
+		GoVersion: "go1.26.8", NeedsGo: true,
 		Capabilities: 1<<capNetAdmin | 1<<capSysAdmin, Controllers: []string{"cpu", "memory", "pids"}, CgroupsRW: true,
 		MemoryMiB: 8 << 10, DiskMiB: 20 << 10, Overlay: true, Nodes: 3, Inotify: 128,
 	}
@@ -41,25 +42,64 @@ func TestExamine(t *testing.T) {
 		want     string // part of the error; "": none
 		packages []string
 	}{
-		{"fit", ForDemo, func(*Facts) {}, "", nil},
-		{"no root", ForCluster, func(f *Facts) { f.Root = false }, "run it with sudo", nil},
-		{"no root for an apiserver", ForAPIServer, func(f *Facts) { f.Root, f.CgroupsRW = false, false }, "", nil},
-		{"root in a container", ForCluster, func(f *Facts) { f.Capabilities = 1 << capNetAdmin }, "CAP_SYS_ADMIN", nil},
-		{"cgroups read-only", ForCluster, func(f *Facts) { f.CgroupsRW = false }, "read-only", nil},
-		{"no memory controller", ForCluster, func(f *Facts) { f.Controllers = []string{"cpu", "pids"} }, "cgroup_enable=memory", nil},
-		{"no containerd", ForCluster, without("containerd", "ctr", "containerd-shim-runc-v2"), "containerd: not found", []string{"containerd"}},
-		{"no runc, no nft", ForCluster, without("runc", "nft"), "apt-get install runc", []string{"nftables", "runc"}},
-		{"no containerd for an apiserver", ForAPIServer, without("containerd"), "", nil},
-		{"no buildah for a cluster", ForCluster, without("buildah"), "", nil},
-		{"no buildah for the demo", ForDemo, without("buildah", "redis-cli"), "redis-cli", []string{"buildah", "redis-tools"}},
-		{"no CNI plugins", ForCluster, func(f *Facts) { f.CNIBin = "" }, "ptp, host-local, loopback", []string{cniPackage}},
-		{"no nf_tables", ForCluster, func(f *Facts) { f.NFTables = errors.New("not supported") }, "modprobe nf_tables", nil},
-		{"more nodes than inotify allows", ForCluster, func(f *Facts) { f.Nodes = 14 }, "sysctl -w fs.inotify.max_user_instances=272", nil},
-		{"as many nodes as inotify allows", ForCluster, func(f *Facts) { f.Nodes = 13 }, "", nil},
-		{"no Go", ForAPIServer, func(f *Facts) { f.GoVersion = "" }, "https://go.dev/dl/", nil},
-		{"Debian 12's own Go", ForCluster, func(f *Facts) { f.GoVersion = "go1.19.8" }, "Go 1.21 or newer", nil},
-		{"no Go, and nothing to build", ForCluster, func(f *Facts) { f.GoVersion, f.NeedsGo = "", false }, "", nil},
-		{"little memory is only a warning", ForCluster, func(f *Facts) { f.MemoryMiB, f.DiskMiB, f.Overlay = 1024, 100, false }, "", nil},
+		{name: "fit", purpose: ForDemo, change: func(*Facts) {}},
+		{name: "no root", purpose: ForCluster, change: func(f *Facts) { f.Root = false }, want: "run it with sudo"},
+		{
+			name: "no root for an apiserver", purpose: ForAPIServer,
+			change: func(f *Facts) { f.Root, f.CgroupsRW = false, false },
+		},
+		{
+			name: "root in a container", purpose: ForCluster,
+			change: func(f *Facts) { f.Capabilities = 1 << capNetAdmin }, want: "CAP_SYS_ADMIN",
+		},
+		{
+			name: "cgroups read-only", purpose: ForCluster, change: func(f *Facts) { f.CgroupsRW = false },
+			want: "read-only",
+		},
+		{
+			name: "no memory controller", purpose: ForCluster,
+			change: func(f *Facts) { f.Controllers = []string{"cpu", "pids"} }, want: "cgroup_enable=memory",
+		},
+		{
+			name: "no containerd", purpose: ForCluster, change: without("containerd", "ctr", "containerd-shim-runc-v2"),
+			want: "containerd: not found", packages: []string{"containerd"},
+		},
+		{
+			name: "no runc, no nft", purpose: ForCluster, change: without("runc", "nft"), want: "apt-get install runc",
+			packages: []string{"nftables", "runc"},
+		},
+		{name: "no containerd for an apiserver", purpose: ForAPIServer, change: without("containerd")},
+		{name: "no buildah for a cluster", purpose: ForCluster, change: without("buildah")},
+		{
+			name: "no buildah for the demo", purpose: ForDemo, change: without("buildah", "redis-cli"),
+			want: "redis-cli", packages: []string{"buildah", "redis-tools"},
+		},
+		{
+			name: "no CNI plugins", purpose: ForCluster, change: func(f *Facts) { f.CNIBin = "" },
+			want: "ptp, host-local, loopback", packages: []string{cniPackage},
+		},
+		{
+			name: "no nf_tables", purpose: ForCluster,
+			change: func(f *Facts) { f.NFTables = errors.New("not supported") }, want: "modprobe nf_tables",
+		},
+		{
+			name: "more nodes than inotify allows", purpose: ForCluster, change: func(f *Facts) { f.Nodes = 14 },
+			want: "sysctl -w fs.inotify.max_user_instances=272",
+		},
+		{name: "as many nodes as inotify allows", purpose: ForCluster, change: func(f *Facts) { f.Nodes = 13 }},
+		{name: "no Go", purpose: ForAPIServer, change: func(f *Facts) { f.GoVersion = "" }, want: "https://go.dev/dl/"},
+		{
+			name: "Debian 12's own Go", purpose: ForCluster, change: func(f *Facts) { f.GoVersion = "go1.19.8" },
+			want: "Go 1.21 or newer",
+		},
+		{
+			name: "no Go, and nothing to build", purpose: ForCluster,
+			change: func(f *Facts) { f.GoVersion, f.NeedsGo = "", false },
+		},
+		{
+			name: "little memory is only a warning", purpose: ForCluster,
+			change: func(f *Facts) { f.MemoryMiB, f.DiskMiB, f.Overlay = 1024, 100, false },
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -116,11 +116,14 @@ func TestUnescape(t *testing.T) {
 
 func TestDaemonLivesAndIsKilled(t *testing.T) {
 	log := filepath.Join(t.TempDir(), "log")
-	process, ended, err := Daemon{Args: []string{"sh", "-c", "echo $GREETING; exec sleep 60"}, Env: []string{"GREETING=hello"}, Log: log}.Start()
+	process, ended, err := Daemon{
+		Args: []string{"sh", "-c", "echo $GREETING; exec sleep 60"}, Env: []string{"GREETING=hello"}, Log: log,
+	}.Start()
 	require.NoError(t, err)
 	assert.True(t, process.IsAlive())
 	assert.False(t, Process{PID: process.PID, Start: process.Start + 1}.IsAlive(), "another process of that pid")
-	require.Eventually(t, func() bool { return strings.Join(Tail(log, 5), "") == "hello" }, 10*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return strings.Join(Tail(log, 5), "") == "hello" },
+		10*time.Second, time.Millisecond)
 
 	all, err := Processes()
 	require.NoError(t, err)

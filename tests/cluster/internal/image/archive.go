@@ -45,7 +45,8 @@ func Open(filename string) (*Archive, error) {
 			break
 		}
 		if err != nil {
-			return nil, fmt.Errorf("read image archive %s: %w (want an uncompressed tar of `docker save` or in OCI's layout)", filename, err)
+			return nil, fmt.Errorf("read image archive %s: %w (want an uncompressed tar of `docker save` or in "+
+				"OCI's layout)", filename, err)
 		}
 		switch path.Clean(header.Name) {
 		case "manifest.json":
@@ -59,7 +60,8 @@ func Open(filename string) (*Archive, error) {
 	}
 	archive.Names = unique(archive.Names) // newer docker writes both layouts into one archive
 	if len(archive.Names) == 0 {
-		return nil, fmt.Errorf("image archive %s names no image: save it by name, as in `buildah push IMAGE docker-archive:FILE:docker.io/library/NAME:TAG`", filename)
+		return nil, fmt.Errorf("image archive %s names no image: save it by name, "+
+			"as in `buildah push IMAGE docker-archive:FILE:docker.io/library/NAME:TAG`", filename)
 	}
 	return archive, nil
 }

@@ -75,22 +75,66 @@ func TestOpen(t *testing.T) {
 		want    []string
 		wantErr string
 	}{
-		{"docker", []file{{name: "manifest.json", data: []byte(`[{"RepoTags":["pd:dev","store:dev"]}]`)}},
-			[]string{"docker.io/library/pd:dev", "docker.io/library/store:dev"}, ""},
-		{"oci", []file{{name: "index.json", data: []byte(`{"manifests":[{"annotations":{"org.opencontainers.image.ref.name":"localhost/pd:dev"}}]}`)}},
-			[]string{"localhost/pd:dev"}, ""},
-		{"oci in containerd's spelling", []file{{name: "./index.json", data: []byte(`{"manifests":[{"annotations":{"io.containerd.image.name":"docker.io/library/pd:dev","org.opencontainers.image.ref.name":"dev"}}]}`)}},
-			[]string{"docker.io/library/pd:dev"}, ""},
-		{"both layouts", []file{
-			{name: "manifest.json", data: []byte(`[{"RepoTags":["pd:dev"]}]`)},
-			{name: "index.json", data: []byte(`{"manifests":[{"annotations":{"io.containerd.image.name":"docker.io/library/pd:dev"}}]}`)},
-		}, []string{"docker.io/library/pd:dev"}, ""},
-		{"oci with a bare tag", []file{{name: "index.json", data: []byte(`{"manifests":[{"annotations":{"org.opencontainers.image.ref.name":"dev"}}]}`)}}, nil, "names no image"},
-		{"oci without annotations", []file{{name: "index.json", data: []byte(`{"manifests":[{}]}`)}}, nil, "names no image"},
-		{"docker without a name", []file{{name: "manifest.json", data: []byte(`[{"RepoTags":null}]`)}}, nil, "names no image"},
-		{"something else", []file{{name: "README", data: []byte("hello")}}, nil, "names no image"},
-		{"broken manifest", []file{{name: "manifest.json", data: []byte(`{`)}}, nil, "parse manifest.json"},
-		{"broken index", []file{{name: "index.json", data: []byte(`{"manifests":[1]}`)}}, nil, "a manifest is no object"},
+		{
+			name:  "docker",
+			files: []file{{name: "manifest.json", data: []byte(`[{"RepoTags":["pd:dev","store:dev"]}]`)}},
+			want:  []string{"docker.io/library/pd:dev", "docker.io/library/store:dev"},
+		},
+		{
+			name: "oci",
+			files: []file{{
+				name: "index.json",
+				data: []byte(
+					`{"manifests":[{"annotations":{"org.opencontainers.image.ref.name":"localhost/pd:dev"}}]}`),
+			}},
+			want: []string{"localhost/pd:dev"},
+		},
+		{
+			name: "oci in containerd's spelling",
+			files: []file{{
+				name: "./index.json",
+				data: []byte(`{"manifests":[{"annotations":{"io.containerd.image.name":"docker.io/library/pd:dev",` +
+					`"org.opencontainers.image.ref.name":"dev"}}]}`),
+			}},
+			want: []string{"docker.io/library/pd:dev"},
+		},
+		{
+			name: "both layouts",
+			files: []file{
+				{name: "manifest.json", data: []byte(`[{"RepoTags":["pd:dev"]}]`)},
+				{
+					name: "index.json",
+					data: []byte(
+						`{"manifests":[{"annotations":{"io.containerd.image.name":"docker.io/library/pd:dev"}}]}`),
+				},
+			},
+			want: []string{"docker.io/library/pd:dev"},
+		},
+		{
+			name: "oci with a bare tag",
+			files: []file{{
+				name: "index.json",
+				data: []byte(`{"manifests":[{"annotations":{"org.opencontainers.image.ref.name":"dev"}}]}`),
+			}},
+			wantErr: "names no image",
+		},
+		{
+			name: "oci without annotations", files: []file{{name: "index.json", data: []byte(`{"manifests":[{}]}`)}},
+			wantErr: "names no image",
+		},
+		{
+			name: "docker without a name", files: []file{{name: "manifest.json", data: []byte(`[{"RepoTags":null}]`)}},
+			wantErr: "names no image",
+		},
+		{name: "something else", files: []file{{name: "README", data: []byte("hello")}}, wantErr: "names no image"},
+		{
+			name: "broken manifest", files: []file{{name: "manifest.json", data: []byte(`{`)}},
+			wantErr: "parse manifest.json",
+		},
+		{
+			name: "broken index", files: []file{{name: "index.json", data: []byte(`{"manifests":[1]}`)}},
+			wantErr: "a manifest is no object",
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -116,7 +160,8 @@ func TestOpenRejectsOtherFiles(t *testing.T) {
 
 func TestWriteToSpellsNamesOut(t *testing.T) {
 	blob := file{name: "blobs/sha256/00", mode: 0o644, data: []byte("content")}
-	index := []byte(`{"schemaVersion":2,"manifests":[{"digest":"sha256:00","annotations":{"org.opencontainers.image.ref.name":"pd:dev"}}]}`)
+	index := []byte(`{"schemaVersion":2,"manifests":[{"digest":"sha256:00",` +
+		`"annotations":{"org.opencontainers.image.ref.name":"pd:dev"}}]}`)
 	archive, err := Open(writeArchive(t, blob, file{name: "index.json", data: index}))
 	require.NoError(t, err)
 
@@ -133,7 +178,8 @@ func TestWriteToSpellsNamesOut(t *testing.T) {
 	files := readTar(t, out)
 	assert.Equal(t, "content", string(files["blobs/sha256/00"]))
 	assert.JSONEq(t, `{"schemaVersion":2,"manifests":[{"digest":"sha256:00","annotations":{
-		"org.opencontainers.image.ref.name":"pd:dev","io.containerd.image.name":"docker.io/library/pd:dev"}}]}`, string(files["index.json"]))
+		"org.opencontainers.image.ref.name":"pd:dev","io.containerd.image.name":"docker.io/library/pd:dev"}}]}`,
+		string(files["index.json"]))
 }
 
 func writeArchive(t *testing.T, files ...file) string {

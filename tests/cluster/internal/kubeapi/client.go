@@ -47,7 +47,9 @@ func New(server, caFile, certFile, keyFile string) (*Client, error) {
 		return nil, fmt.Errorf("read client certificate: %w", err)
 	}
 	transport := &http.Transport{
-		TLSClientConfig: &tls.Config{RootCAs: pool, Certificates: []tls.Certificate{cert}, MinVersion: tls.VersionTLS12},
+		TLSClientConfig: &tls.Config{
+			RootCAs: pool, Certificates: []tls.Certificate{cert}, MinVersion: tls.VersionTLS12,
+		},
 	}
 	return &Client{server: server, http: &http.Client{Transport: transport, Timeout: 30 * time.Second}}, nil
 }

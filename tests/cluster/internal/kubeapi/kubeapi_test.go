@@ -36,7 +36,8 @@ func TestApply(t *testing.T) {
 	require.NoError(t, client.Apply(t.Context(), placed.Path, placed.Body))
 	assert.Equal(t, http.MethodPatch, asked.Method)
 	assert.Equal(t, "application/apply-patch+yaml", asked.Header.Get("Content-Type"))
-	assert.Equal(t, "/apis/storage.k8s.io/v1/storageclasses/local-storage?fieldManager=cell-cluster&force=true", asked.URL.String())
+	assert.Equal(t, "/apis/storage.k8s.io/v1/storageclasses/local-storage?fieldManager=cell-cluster&force=true",
+		asked.URL.String())
 	assert.Contains(t, content.String(), "WaitForFirstConsumer")
 }
 
@@ -76,5 +77,6 @@ func TestFakeNodeTaints(t *testing.T) {
 	assert.Empty(t, alone["spec"])
 	assert.Equal(t, "zone-1", alone["metadata"].(Object)["labels"].(Object)["topology.kubernetes.io/zone"])
 	beside := FakeNode(4, 3, true, "kwok", "fake").Body
-	assert.Equal(t, []Object{{"key": "kwok", "value": "fake", "effect": "NoSchedule"}}, beside["spec"].(Object)["taints"])
+	assert.Equal(t, []Object{{"key": "kwok", "value": "fake", "effect": "NoSchedule"}},
+		beside["spec"].(Object)["taints"])
 }

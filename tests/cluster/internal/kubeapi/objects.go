@@ -40,8 +40,14 @@ func DNSObjects() []PlacedObject {
 		{"/apis/" + rbacAPI + "/clusterroles/" + DNSUser, Object{
 			"apiVersion": rbacAPI, "kind": "ClusterRole", "metadata": Object{"name": DNSUser},
 			"rules": []Object{
-				{"apiGroups": []string{""}, "resources": []string{"services", "pods", "namespaces"}, "verbs": []string{"list", "watch"}},
-				{"apiGroups": []string{"discovery.k8s.io"}, "resources": []string{"endpointslices"}, "verbs": []string{"list", "watch"}},
+				{
+					"apiGroups": []string{""}, "resources": []string{"services", "pods", "namespaces"},
+					"verbs": []string{"list", "watch"},
+				},
+				{
+					"apiGroups": []string{"discovery.k8s.io"}, "resources": []string{"endpointslices"},
+					"verbs": []string{"list", "watch"},
+				},
 			},
 		}},
 		{"/apis/" + rbacAPI + "/clusterrolebindings/" + DNSUser, Object{
@@ -100,7 +106,9 @@ func Volume(name, node, folder string) PlacedObject {
 			"persistentVolumeReclaimPolicy": "Retain",
 			"local":                         Object{"path": folder},
 			"nodeAffinity": Object{"required": Object{"nodeSelectorTerms": []Object{{
-				"matchExpressions": []Object{{"key": "kubernetes.io/hostname", "operator": "In", "values": []string{node}}},
+				"matchExpressions": []Object{{
+					"key": "kubernetes.io/hostname", "operator": "In", "values": []string{node},
+				}},
 			}}}},
 		},
 	}}

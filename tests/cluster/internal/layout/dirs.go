@@ -22,7 +22,8 @@ func (d Dirs) Validate() error {
 	}
 	longest := d.ContainerdSocket(NewNode(MaxNodes, "")) + ".ttrpc"
 	if over := len(longest) - maxSocketPath; over > 0 {
-		return fmt.Errorf("--state-dir %q is %d bytes too long for the sockets below it: use a shorter one", string(d), over)
+		return fmt.Errorf("--state-dir %q is %d bytes too long for the sockets below it: use a shorter one",
+			string(d), over)
 	}
 	return nil
 }

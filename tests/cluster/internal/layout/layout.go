@@ -53,7 +53,8 @@ var clusterName = regexp.MustCompile(`^[a-z]([a-z0-9-]*[a-z0-9])?$`)
 func (o Options) Validate() error {
 	switch {
 	case !clusterName.MatchString(o.Name) || len(o.Name) > maxNameLen:
-		return fmt.Errorf("--name %q: use up to %d lower-case letters, digits and '-', beginning with a letter", o.Name, maxNameLen)
+		return fmt.Errorf("--name %q: use up to %d lower-case letters, digits and '-', beginning with a letter",
+			o.Name, maxNameLen)
 	case o.Nodes < 0 || o.Nodes > MaxNodes:
 		return fmt.Errorf("--nodes %d: use 0 to %d", o.Nodes, MaxNodes)
 	case o.Zones < 0 || o.Nodes > 0 && o.Zones > o.Nodes:

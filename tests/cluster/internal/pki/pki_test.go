@@ -26,12 +26,16 @@ func TestIssue(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, roots.AppendCertsFromPEM(pem))
 
-	request := Request{Name: "system:node:node-1", Groups: []string{"system:nodes"}, Hosts: []string{"node-1", "172.30.1.1"}}
+	request := Request{
+		Name: "system:node:node-1", Groups: []string{"system:nodes"}, Hosts: []string{"node-1", "172.30.1.1"},
+	}
 	server := issue(t, ca, request, in("node"))
 	assert.Equal(t, "system:node:node-1", server.Subject.CommonName)
 	assert.Equal(t, []string{"system:nodes"}, server.Subject.Organization)
 	for _, host := range request.Hosts {
-		_, err := server.Verify(x509.VerifyOptions{Roots: roots, DNSName: host, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}})
+		_, err := server.Verify(x509.VerifyOptions{
+			Roots: roots, DNSName: host, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+		})
 		assert.NoError(t, err, host)
 	}
 	_, err = server.Verify(x509.VerifyOptions{Roots: roots, DNSName: "node-2"})

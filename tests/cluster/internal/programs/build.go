@@ -98,10 +98,12 @@ func (c *Cache) install(ctx context.Context, progress io.Writer) {
 		return
 	}
 	fmt.Fprintln(progress, "installing Kubernetes and Helm with micromamba")
-	output, err := exec.CommandContext(ctx, "micromamba", "create", "--yes", "--quiet", "--prefix="+installed, "--file="+list).CombinedOutput()
+	output, err := exec.CommandContext(ctx, "micromamba", "create", "--yes", "--quiet", "--prefix="+installed,
+		"--file="+list).CombinedOutput()
 	if err != nil {
 		os.RemoveAll(installed)
-		fmt.Fprintf(progress, "micromamba could not install them, so they are built: %v\n%s\n", err, bytes.TrimSpace(output))
+		fmt.Fprintf(progress, "micromamba could not install them, so they are built: %v\n%s\n", err,
+			bytes.TrimSpace(output))
 		return
 	}
 	for _, name := range c.Missing(All()) {
@@ -158,16 +160,19 @@ func (c *Cache) buildModule(ctx context.Context, module string, programs []progr
 	}
 	far := &buildProgress{begin: time.Now()}
 	defer far.reportRegularly(func(text string) { fmt.Fprintln(progress, " ", text) })()
-	stale, err := runGo(ctx, dir, append([]string{"list", "-mod=readonly", "-deps", "-f={{if .Stale}}{{.ImportPath}}{{end}}"}, packages...)...)
+	stale, err := runGo(ctx, dir,
+		append([]string{"list", "-mod=readonly", "-deps", "-f={{if .Stale}}{{.ImportPath}}{{end}}"}, packages...)...)
 	if err != nil {
 		return fmt.Errorf("list the packages of %s: %w", nameList(programs), err)
 	}
 	far.expect(strings.Fields(stale))
-	args := append([]string{"build", "-v", "-mod=readonly", "-buildvcs=false", "-ldflags=" + flags, "-o=" + target}, packages...)
+	args := append([]string{"build", "-v", "-mod=readonly", "-buildvcs=false", "-ldflags=" + flags, "-o=" + target},
+		packages...)
 	cmd := newGoCommand(ctx, dir, args...)
 	cmd.Stderr = far
 	if err := cmd.Run(); err != nil {
-		return fmt.Errorf("build %s in %s: %w\n%s", nameList(programs), dir, err, strings.TrimSpace(far.messages.String()))
+		return fmt.Errorf("build %s in %s: %w\n%s", nameList(programs), dir, err,
+			strings.TrimSpace(far.messages.String()))
 	}
 	if module == kwokModule {
 		if err := copyStages(ctx, dir, filepath.Join(c.Dir, render.KwokStages)); err != nil {
@@ -225,7 +230,9 @@ func copyStages(ctx context.Context, dir, target string) error {
 		return fmt.Errorf("find KWOK's stages: %w", err)
 	}
 	var all []string
-	for _, pattern := range []string{"node/fast/node-*.yaml", "node/heartbeat-with-lease/node-*.yaml", "pod/fast/pod-*.yaml"} {
+	for _, pattern := range []string{
+		"node/fast/node-*.yaml", "node/heartbeat-with-lease/node-*.yaml", "pod/fast/pod-*.yaml",
+	} {
 		files, err := filepath.Glob(filepath.Join(strings.TrimSpace(root), "kustomize/stage", pattern))
 		if err != nil || len(files) == 0 {
 			return fmt.Errorf("find KWOK's stages: nothing matches %s in %s", pattern, root)

@@ -158,19 +158,29 @@ func TestInstallPrebuiltPrograms(t *testing.T) {
 		require.NoError(t, os.WriteFile(filepath.Join(tools, name), []byte(text), 0o600))
 	}
 	for _, test := range []struct{ name, micromamba, progress string }{
-		{"succeeds", `for a; do case $a in --prefix=*) mkdir -p "${a#*=}/bin" && touch "${a#*=}/bin/kubectl" "${a#*=}/bin/helm";; esac; done`, "building pause; 0 of 1 programs"},
-		{"fails", "echo no network; exit 3", "so they are built: exit status 3\nno network\n"},
+		{
+			name: "succeeds",
+			micromamba: `for a; do case $a in --prefix=*) mkdir -p "${a#*=}/bin" && touch "${a#*=}/bin/kubectl" ` +
+				`"${a#*=}/bin/helm";; esac; done`,
+			progress: "building pause; 0 of 1 programs",
+		},
+		{
+			name: "fails", micromamba: "echo no network; exit 3",
+			progress: "so they are built: exit status 3\nno network\n",
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			bin := t.TempDir()
-			require.NoError(t, os.WriteFile(filepath.Join(bin, "micromamba"), []byte("#!/bin/sh\n"+test.micromamba+"\n"), 0o700))
+			require.NoError(t,
+				os.WriteFile(filepath.Join(bin, "micromamba"), []byte("#!/bin/sh\n"+test.micromamba+"\n"), 0o700))
 			t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
 			cache, err := Open(tools, t.TempDir())
 			require.NoError(t, err)
 			var progress bytes.Buffer
 			require.NoError(t, cache.Build(t.Context(), []string{Pause}, &progress))
 			assert.Contains(t, progress.String(), test.progress)
-			assert.Equal(t, test.name == "fails", len(cache.Missing([]string{Kubectl, Helm})) == 2, "what is missing: %v", cache.Missing(All()))
+			assert.Equal(t, test.name == "fails", len(cache.Missing([]string{Kubectl, Helm})) == 2,
+				"what is missing: %v", cache.Missing(All()))
 		})
 	}
 }

@@ -45,7 +45,8 @@ func FindTools() (string, error) {
 			}
 		}
 	}
-	return "", fmt.Errorf("cannot find tests/cluster/tools above the working folder: run inside the repository or set %s", ToolsVariable)
+	return "", fmt.Errorf("cannot find tests/cluster/tools above the working folder: "+
+		"run inside the repository or set %s", ToolsVariable)
 }
 
 func isToolsFolder(dir string) bool {

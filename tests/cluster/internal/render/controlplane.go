@@ -46,7 +46,8 @@ func (s Setup) APIServerArgs() []string {
 		"--authorization-mode=Node,RBAC",
 		"--enable-admission-plugins=NodeRestriction",
 		"--allow-privileged=true",
-		"--feature-gates=EnvFiles=true,HPAConfigurableTolerance=true", // the CRD has their fields; on by default since 1.35
+		// The CRD has their fields; on by default since 1.35.
+		"--feature-gates=EnvFiles=true,HPAConfigurableTolerance=true",
 		"--client-ca-file=" + s.Dirs.Cert(CertCA),
 		"--tls-cert-file=" + s.Dirs.Cert(CertAPIServer),
 		"--tls-private-key-file=" + s.Dirs.Key(CertAPIServer),
@@ -57,7 +58,8 @@ func (s Setup) APIServerArgs() []string {
 	if s.OnHost {
 		// Without nodes, nothing uses the "kubernetes" Service, and a loopback address cannot be its
 		// endpoint.
-		args = append(args, "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none")
+		args = append(args, "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1",
+			"--endpoint-reconciler-type=none")
 	} else {
 		args = append(args, "--bind-address=0.0.0.0", "--advertise-address="+layout.HubIP,
 			"--kubelet-certificate-authority="+s.Dirs.Cert(CertCA),

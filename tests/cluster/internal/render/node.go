@@ -74,7 +74,9 @@ func (s Setup) KubeletConfig(n layout.Node) string {
 		"oomScoreAdj":            0, // lowering it needs a capability that root lacks in some virtual machines
 
 		// A node must never evict pods or delete images because the machine below it is full.
-		"evictionHard":                object{"memory.available": "64Mi", "nodefs.available": "1%", "nodefs.inodesFree": "1%", "imagefs.available": "1%"},
+		"evictionHard": object{
+			"memory.available": "64Mi", "nodefs.available": "1%", "nodefs.inodesFree": "1%", "imagefs.available": "1%",
+		},
 		"imageGCHighThresholdPercent": 100,
 
 		// Rare enough to cost nothing, but frequent enough that a restarted node soon becomes Ready.

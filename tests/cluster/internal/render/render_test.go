@@ -127,7 +127,9 @@ func TestKubeProxyKeepsMachineLimits(t *testing.T) {
 	require.NoError(t, json.Unmarshal([]byte(newTestSetup().KubeProxyConfig("node-1", "/k")), &config))
 	assert.Equal(t, "nftables", config.Mode)
 	assert.Equal(t, "node-1", config.HostnameOverride)
-	assert.Equal(t, map[string]any{"maxPerCore": 0.0, "min": 0.0, "tcpEstablishedTimeout": "0s", "tcpCloseWaitTimeout": "0s"}, config.Conntrack)
+	assert.Equal(t,
+		map[string]any{"maxPerCore": 0.0, "min": 0.0, "tcpEstablishedTimeout": "0s", "tcpCloseWaitTimeout": "0s"},
+		config.Conntrack)
 	require.NotNil(t, config.OOMScoreAdj)
 	assert.Zero(t, *config.OOMScoreAdj)
 }
@@ -151,5 +153,7 @@ func TestKubeconfig(t *testing.T) {
 
 func TestForwardIsKnownByItsFolder(t *testing.T) {
 	args := newTestSetup().ForwardArgs("/tmp/go-build/cluster")
-	assert.Equal(t, []string{"/tmp/go-build/cluster", "internal", "forward", "--to=127.0.0.1:40123", "--cluster=/state/cluster.json"}, args)
+	assert.Equal(t, []string{
+		"/tmp/go-build/cluster", "internal", "forward", "--to=127.0.0.1:40123", "--cluster=/state/cluster.json",
+	}, args)
 }

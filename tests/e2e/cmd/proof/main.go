@@ -18,7 +18,8 @@ import (
 )
 
 func main() {
-	out := flag.String("out", "_out/proof", "the folder of what has run: rows.jsonl of the scenarios, model.log of tests/model, and *.commit, what they ran on")
+	out := flag.String("out", "_out/proof", "the folder of what has run: rows.jsonl of the scenarios, "+
+		"model.log of tests/model, and *.commit, what they ran on")
 	document := flag.String("document", "docs/proof.md", "the document to write into")
 	flag.Parse()
 	if err := updateDocument(*out, *document); err != nil {
@@ -89,5 +90,6 @@ func describeMachine() string {
 			memory = fmt.Sprintf(", %d GiB of memory", (kb+1<<19)>>20)
 		}
 	}
-	return fmt.Sprintf("%d cores%s, %s/%s, %s", runtime.NumCPU(), memory, runtime.GOOS, runtime.GOARCH, runtime.Version())
+	return fmt.Sprintf("%d cores%s, %s/%s, %s", runtime.NumCPU(), memory, runtime.GOOS,
+		runtime.GOARCH, runtime.Version())
 }

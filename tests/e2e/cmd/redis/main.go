@@ -61,7 +61,8 @@ func run(ctx context.Context, out io.Writer, addr string, wait time.Duration, co
 		sent := time.Now()
 		answer, err := sendCommand(ctx, client, command)
 		if err == nil {
-			_, err := fmt.Fprintf(out, "%s: %s (%.1f ms)\n", strings.Join(command, " "), answer, float64(time.Since(sent).Microseconds())/1e3)
+			_, err := fmt.Fprintf(out, "%s: %s (%.1f ms)\n", strings.Join(command, " "), answer,
+				float64(time.Since(sent).Microseconds())/1e3)
 			return err
 		}
 		var refusal redis.Error

@@ -12,7 +12,10 @@ import (
 )
 
 func TestInitialRangesCoverEveryKeyOnce(t *testing.T) {
-	for _, params := range []*InitParams{nil, {InitCellCount: 0}, {InitCellCount: 1}, {InitCellCount: 2}, {InitCellCount: 3}, {InitCellCount: 8}, {InitCellCount: 100}} {
+	for _, params := range []*InitParams{
+		nil, {InitCellCount: 0}, {InitCellCount: 1}, {InitCellCount: 2}, {InitCellCount: 3}, {InitCellCount: 8},
+		{InitCellCount: 100},
+	} {
 		ranges := InitialRanges(params)
 		hits := make([]int, len(ranges))
 		for i := range 2000 {

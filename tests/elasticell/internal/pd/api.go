@@ -61,7 +61,8 @@ func (c *cluster) apiHandler() http.Handler {
 	handle("GET /pd/api/v1/system", func(*http.Request) (any, error) { return c.systemInfo(), nil })
 	handle("POST /pd/api/v1/system", c.postSystem)
 	handle("GET /pd/api/v1/stores", func(*http.Request) (any, error) { return c.listStores() })
-	handle("GET /pd/api/v1/stores/{id}", withID(func(id uint64, _ *http.Request) (any, error) { return c.getStore(id) }))
+	handle("GET /pd/api/v1/stores/{id}",
+		withID(func(id uint64, _ *http.Request) (any, error) { return c.getStore(id) }))
 	handle("DELETE /pd/api/v1/stores/{id}", withID(func(id uint64, r *http.Request) (any, error) {
 		return nil, c.deleteStore(id, r.URL.Query().Has("force"))
 	}))
@@ -72,7 +73,8 @@ func (c *cluster) apiHandler() http.Handler {
 		return c.listCells(func(meta.Cell) bool { return true })
 	})
 	handle("GET /pd/api/v1/cells/{id}", withID(func(id uint64, _ *http.Request) (any, error) { return c.getCell(id) }))
-	handle("GET /pd/api/v1/cells/{id}/operator", withID(func(id uint64, _ *http.Request) (any, error) { return c.getOperator(id) }))
+	handle("GET /pd/api/v1/cells/{id}/operator",
+		withID(func(id uint64, _ *http.Request) (any, error) { return c.getOperator(id) }))
 	handle("PUT /pd/api/v1/cells/{id}/leader", c.putLeader)
 	handle("GET /pd/api/v1/operators", func(*http.Request) (any, error) { return c.listOperators() })
 	return mux
@@ -111,7 +113,8 @@ func (c *cluster) systemInfo() systemJSON {
 	if !c.bootstrapped {
 		return sys
 	}
-	sys.MaxReplicas, sys.StoreCount, sys.CellCount, sys.OperatorCount = c.cfg.MaxReplicas, len(c.stores), len(c.cells), len(c.operators)
+	sys.MaxReplicas, sys.StoreCount, sys.CellCount, sys.OperatorCount = c.cfg.MaxReplicas, len(c.stores),
+		len(c.cells), len(c.operators)
 	for _, s := range c.stores {
 		switch s.meta.State {
 		case meta.Down:

@@ -17,9 +17,10 @@ type storeJSON struct {
 }
 
 type storeStatusJSON struct {
-	Stats           meta.StoreStats `json:"stats"`
-	LeaderCount     int             `json:"leaderCount"`     // as of the last heartbeat
-	LastHeartbeatTS int64           `json:"lastHeartbeatTS"` // in Unix seconds; that of year 1 until the first heartbeat under this leader
+	Stats       meta.StoreStats `json:"stats"`
+	LeaderCount int             `json:"leaderCount"` // as of the last heartbeat
+	// In Unix seconds; that of year 1 until the first heartbeat under this leader.
+	LastHeartbeatTS int64 `json:"lastHeartbeatTS"`
 }
 
 type cellJSON struct {

@@ -31,10 +31,12 @@ func TestAPIErrors(t *testing.T) {
 		{"POST", "system", `{"initCellCount":8}`, "cluster is already bootstrapped"},
 	} {
 		answer := httptest.NewRecorder()
-		c.apiHandler().ServeHTTP(answer, httptest.NewRequest(test.method, "/pd/api/v1/"+test.path, strings.NewReader(test.body)))
+		c.apiHandler().ServeHTTP(answer,
+			httptest.NewRequest(test.method, "/pd/api/v1/"+test.path, strings.NewReader(test.body)))
 		assert.Equal(t, 200, answer.Code)
 		quoted := strings.ReplaceAll(test.want, `"`, `\"`)
-		assert.JSONEq(t, `{"code":1,"error":"`+quoted+`","value":null}`, answer.Body.String(), "%s %s", test.method, test.path)
+		assert.JSONEq(t, `{"code":1,"error":"`+quoted+`","value":null}`, answer.Body.String(), "%s %s",
+			test.method, test.path)
 	}
 }
 

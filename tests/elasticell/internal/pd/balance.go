@@ -135,7 +135,8 @@ func (c *cluster) balanceReplica(replicas map[uint64]int, now time.Time) {
 func (c *cluster) canMove(cell *cellInfo, from, to uint64) bool {
 	old, has := cell.meta.PeerOn(from)
 	_, there := cell.meta.PeerOn(to)
-	if !has || there || c.operators[cell.meta.ID] != nil || len(cell.down)+len(cell.pending) > 0 || len(cell.meta.Peers) != c.cfg.MaxReplicas {
+	if !has || there || c.operators[cell.meta.ID] != nil || len(cell.down)+len(cell.pending) > 0 ||
+		len(cell.meta.Peers) != c.cfg.MaxReplicas {
 		return false
 	}
 	others := c.storesExcept(cell, old)

@@ -28,7 +28,8 @@ func (c *cluster) checkCell(cell *cellInfo, now time.Time) *operator {
 func (c *cluster) checkDown(cell *cellInfo, now time.Time) *operator {
 	for _, d := range cell.down {
 		store := c.stores[d.Peer.StoreID]
-		if store == nil || now.Sub(store.heartbeat) < c.cfg.StoreDown || time.Duration(d.DownSeconds)*time.Second < c.cfg.StoreDown {
+		if store == nil || now.Sub(store.heartbeat) < c.cfg.StoreDown ||
+			time.Duration(d.DownSeconds)*time.Second < c.cfg.StoreDown {
 			continue
 		}
 		if _, there := cell.meta.PeerByID(d.Peer.ID); there && len(cell.meta.Peers) > 1 {
@@ -85,7 +86,8 @@ func (c *cluster) checkIsolation(cell *cellInfo, now time.Time) *operator {
 			continue
 		}
 		others := c.storesExcept(cell, p)
-		if isolation(c.cfg.LocationLabels, c.stores[target].meta, others) > isolation(c.cfg.LocationLabels, store.meta, others) {
+		if isolation(c.cfg.LocationLabels, c.stores[target].meta,
+			others) > isolation(c.cfg.LocationLabels, store.meta, others) {
 			return c.planReplacement(cell, p, kindReplica, now)
 		}
 	}
@@ -106,7 +108,10 @@ func (c *cluster) planReplacementOn(cell *cellInfo, old meta.Peer, target uint64
 	return c.withNewPeer(cell, target, func(added meta.Peer) *operator {
 		steps := []step{{stepAdd, added}}
 		if cell.leader != nil && cell.leader.ID == old.ID {
-			heir, ok := cell.findSuccessor(old, func(id uint64) bool { s := c.stores[id]; return s != nil && c.isFresh(s, now) })
+			heir, ok := cell.findSuccessor(old, func(id uint64) bool {
+				s := c.stores[id]
+				return s != nil && c.isFresh(s, now)
+			})
 			if ok {
 				steps = append(steps, step{stepTransfer, heir})
 			}

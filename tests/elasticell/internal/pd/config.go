@@ -33,11 +33,13 @@ type Config struct {
 
 // Switches are set by environment variables, which README.md lists.
 type Switches struct {
-	OperatorTimeout  time.Duration // CELL_PD_OPERATOR_TIMEOUT_S: lifetime of an operator, 5 min
-	HeartbeatWindow  time.Duration // CELL_PD_HEARTBEAT_WINDOW_MS: how long a store heartbeat keeps its copy of the store
-	NoWedge          bool          // CELL_PD_NO_WEDGE: campaign again after losing the leadership
-	CrashOnRegaining bool          // CELL_PD_CRASH_ON_REGAIN: panic when leading a second time while proxies are registered
-	FirstCells       int           // CELL_PD_FIRST_CELLS: as if init parameters with this many cells had been set
+	OperatorTimeout time.Duration // CELL_PD_OPERATOR_TIMEOUT_S: lifetime of an operator, 5 min
+	// CELL_PD_HEARTBEAT_WINDOW_MS: how long a store heartbeat keeps its copy of the store.
+	HeartbeatWindow time.Duration
+	NoWedge         bool // CELL_PD_NO_WEDGE: campaign again after losing the leadership
+	// CELL_PD_CRASH_ON_REGAIN: panic when leading a second time while proxies are registered.
+	CrashOnRegaining bool
+	FirstCells       int // CELL_PD_FIRST_CELLS: as if init parameters with this many cells had been set
 }
 
 // SwitchesFromEnv reads the switches.

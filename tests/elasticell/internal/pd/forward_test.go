@@ -31,15 +31,26 @@ func TestFollowerForwards(t *testing.T) {
 		status int
 		body   string
 	}{
-		{"nobody leads", nil, false, 500, panicText},
-		{"the probe", nil, true, 500, "redirect to not leader"},
-		{"the leader is dead", &leaderRecord{Name: "pd0", ListenURLs: dead.URL}, false, 500, "redirect failed"},
-		{"the leader listens everywhere: the follower asks itself", &leaderRecord{Name: "pd0", ListenURLs: self.URL}, false, 500, "redirect to not leader"},
-		{"the leader answers at its first URL", &leaderRecord{Name: "pd0", ListenURLs: leader.URL + "," + dead.URL}, false, 200, "DELETE /pd/api/v1/stores/1?force=1 for pd1"},
+		{name: "nobody leads", status: 500, body: panicText},
+		{name: "the probe", probe: true, status: 500, body: "redirect to not leader"},
+		{
+			name: "the leader is dead", record: &leaderRecord{Name: "pd0", ListenURLs: dead.URL}, status: 500,
+			body: "redirect failed",
+		},
+		{
+			name:   "the leader listens everywhere: the follower asks itself",
+			record: &leaderRecord{Name: "pd0", ListenURLs: self.URL}, status: 500, body: "redirect to not leader",
+		},
+		{
+			name:   "the leader answers at its first URL",
+			record: &leaderRecord{Name: "pd0", ListenURLs: leader.URL + "," + dead.URL}, status: 200,
+			body: "DELETE /pd/api/v1/stores/1?force=1 for pd1",
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s.setObservation(observation{record: test.record})
-			req, err := http.NewRequestWithContext(t.Context(), http.MethodDelete, self.URL+"/pd/api/v1/stores/1?force=1", nil)
+			req, err := http.NewRequestWithContext(t.Context(), http.MethodDelete,
+				self.URL+"/pd/api/v1/stores/1?force=1", nil)
 			require.NoError(t, err)
 			if test.probe {
 				req.Header.Set(redirector, "probe")

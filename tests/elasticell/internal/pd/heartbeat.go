@@ -131,5 +131,6 @@ func (c *cluster) routeToCell(cell *cellInfo) pdrpc.Route {
 // registerWatcher registers a proxy. The registration stays in etcd forever.
 func (c *cluster) registerWatcher(addr string) error {
 	c.watchers.register(addr)
-	return c.persist.commit(c.ctx, c.persist.putOp(map[string]string{"addr": addr}, "watchers", fmt.Sprintf("%s%s", strings.Repeat("0", max(21-len(addr), 0)), addr)))
+	return c.persist.commit(c.ctx, c.persist.putOp(map[string]string{"addr": addr}, "watchers",
+		fmt.Sprintf("%s%s", strings.Repeat("0", max(21-len(addr), 0)), addr)))
 }

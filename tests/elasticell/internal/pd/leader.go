@@ -109,7 +109,8 @@ func (s *Server) runElections(ctx context.Context) {
 			sleep(ctx, 200*time.Millisecond)
 		}
 		if wedged && !s.cfg.Switches.NoWedge {
-			slog.Error("PD leadership lost with proxies registered: this PD does not campaign again until it is restarted")
+			slog.Error("PD leadership lost with proxies registered: this PD does not campaign again until it is " +
+				"restarted")
 			return
 		}
 	}
@@ -141,7 +142,9 @@ func (s *Server) campaign(ctx context.Context, vacant clientv3.Cmp) (wedged bool
 }
 
 // lead serves as the leader as long as the lease lives.
-func (s *Server) lead(ctx context.Context, lease clientv3.LeaseID, rev int64, begin time.Time) (wedged bool, err error) {
+func (s *Server) lead(
+	ctx context.Context, lease clientv3.LeaseID, rev int64, begin time.Time,
+) (wedged bool, err error) {
 	leadCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	c, err := loadCluster(leadCtx, s.cfg, s.backend.client, rev)

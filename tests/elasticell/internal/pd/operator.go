@@ -45,7 +45,9 @@ const (
 )
 
 func (c *cluster) newOperator(cell *cellInfo, k kind, now time.Time, steps ...step) *operator {
-	return &operator{CellID: cell.meta.ID, StartAt: now, EndAt: now.Add(c.cfg.Switches.OperatorTimeout), Ops: steps, kind: k}
+	return &operator{
+		CellID: cell.meta.ID, StartAt: now, EndAt: now.Add(c.cfg.Switches.OperatorTimeout), Ops: steps, kind: k,
+	}
 }
 
 // advance skips the steps that are done, and reports whether the operator is finished or has timed out. An

@@ -59,7 +59,9 @@ func unmarshalLeaderRecord(b []byte) (leaderRecord, error) {
 		case num <= fieldURLs && typ == protowire.BytesType:
 			var s string
 			s, n = protowire.ConsumeString(b)
-			*map[protowire.Number]*string{fieldName: &r.Name, fieldRPC: &r.AddrRPC, fieldURLs: &r.ListenURLs, fieldID: new(string)}[num] = s
+			*map[protowire.Number]*string{
+				fieldName: &r.Name, fieldRPC: &r.AddrRPC, fieldURLs: &r.ListenURLs, fieldID: new(string),
+			}[num] = s
 		default:
 			n = protowire.ConsumeFieldValue(num, typ, b)
 		}

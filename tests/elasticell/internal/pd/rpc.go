@@ -30,7 +30,9 @@ func (h *handlers) Info(req *pdrpc.InfoRequest, resp *pdrpc.InfoResponse) error 
 	return h.runOrForward("Info", req, resp, func(c *cluster) error {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		*resp = pdrpc.InfoResponse{ClusterID: c.persist.cluster, Bootstrapped: c.bootstrapped, Init: c.init, MaxReplicas: c.cfg.MaxReplicas}
+		*resp = pdrpc.InfoResponse{
+			ClusterID: c.persist.cluster, Bootstrapped: c.bootstrapped, Init: c.init, MaxReplicas: c.cfg.MaxReplicas,
+		}
 		return nil
 	})
 }
@@ -74,7 +76,9 @@ func (h *handlers) Store(req *pdrpc.StoreRequest, resp *pdrpc.StoreResponse) err
 
 // StoreHeartbeat handles the heartbeat of a store.
 func (h *handlers) StoreHeartbeat(req *pdrpc.StoreHeartbeatRequest, resp *pdrpc.Empty) error {
-	return h.runOrForward("StoreHeartbeat", req, resp, func(c *cluster) error { return c.handleStoreHeartbeat(req.Stats) })
+	return h.runOrForward("StoreHeartbeat", req, resp, func(c *cluster) error {
+		return c.handleStoreHeartbeat(req.Stats)
+	})
 }
 
 // CellHeartbeat handles the report of a cell's leader.

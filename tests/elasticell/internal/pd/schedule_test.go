@@ -26,12 +26,15 @@ func newTestCluster(zones ...string) *cluster {
 			LimitLeader: 16, LimitCell: 12, LimitReplica: 16, Switches: Switches{OperatorTimeout: 5 * time.Minute},
 		},
 		ids: allocator{next: 1000, end: 2000}, ctx: context.Background(), bootstrapped: true,
-		stores: map[uint64]*storeInfo{}, cells: map[uint64]*cellInfo{}, operators: map[uint64]*operator{}, watchers: newWatchers(time.Minute),
+		stores: map[uint64]*storeInfo{}, cells: map[uint64]*cellInfo{}, operators: map[uint64]*operator{},
+		watchers: newWatchers(time.Minute),
 	}
 	for i, zone := range zones {
 		id := uint64(i + 1)
 		c.stores[id] = &storeInfo{
-			meta:      meta.Store{ID: id, Labels: []meta.Label{{Key: "zone", Value: zone}, {Key: "rack", Value: fmt.Sprint("r", id)}}},
+			meta: meta.Store{
+				ID: id, Labels: []meta.Label{{Key: "zone", Value: zone}, {Key: "rack", Value: fmt.Sprint("r", id)}},
+			},
 			stats:     meta.StoreStats{Capacity: 100, Available: 90},
 			heartbeat: now.Add(-time.Second),
 		}
@@ -76,60 +79,132 @@ func TestCheckCell(t *testing.T) {
 		set   func(*cluster) *cellInfo
 		want  []string
 	}{
-		{"whole", []string{"a", "b", "c"}, func(c *cluster) *cellInfo { return c.addCell(1, 1, 2, 3) }, nil},
-		{"one replica", []string{"a", "b", "c"}, func(c *cluster) *cellInfo { return c.addCell(1, 1) }, []string{"add_peer@2"}},
-		{"the other zone first", []string{"a", "a", "b"}, func(c *cluster) *cellInfo { return c.addCell(1, 1) }, []string{"add_peer@3"}},
-		{"no store left", []string{"a", "b"}, func(c *cluster) *cellInfo { return c.addCell(1, 1, 2) }, nil},
-		{"the emptier store", []string{"a", "b", "b"}, func(c *cluster) *cellInfo { c.addCell(2, 1, 2); return c.addCell(1, 1) }, []string{"add_peer@3"}},
-		{"a full store is no target", []string{"a", "b", "c"}, func(c *cluster) *cellInfo { c.stores[3].stats.Available = 19; return c.addCell(1, 1, 2) }, nil},
-		{"a silent store is no target", []string{"a", "b", "c"}, func(c *cluster) *cellInfo { silent(c, 3); return c.addCell(1, 1, 2) }, nil},
-		{"a store unknown to a fresh leader is no target", []string{"a", "b", "c"}, func(c *cluster) *cellInfo {
-			c.stores[3].heartbeat = time.Time{}
-			return c.addCell(1, 1, 2)
-		}, nil},
-		{"Down, no spare: nothing, silently", []string{"a", "b", "c"}, func(c *cluster) *cellInfo {
-			c.stores[3].meta.State = meta.Down
-			return c.addCell(1, 1, 2, 3)
-		}, nil},
-		{"Down with a spare", []string{"a", "b", "c", "d"}, func(c *cluster) *cellInfo {
-			c.stores[3].meta.State = meta.Down
-			return c.addCell(1, 1, 2, 3)
-		}, []string{"add_peer@4", "remove_peer@3"}},
-		{"Down and leading", []string{"a", "b", "c", "d"}, func(c *cluster) *cellInfo {
-			c.stores[1].meta.State = meta.Down
-			return c.addCell(1, 1, 2, 3)
-		}, []string{"add_peer@4", "transfer_leader@2", "remove_peer@1"}},
-		{"tombstone: add before remove, which raft may refuse", []string{"a", "b", "c", "d"}, func(c *cluster) *cellInfo {
-			c.stores[2].meta.State = meta.Tombstone
-			return c.addCell(1, 1, 2, 3)
-		}, []string{"add_peer@4", "remove_peer@2"}},
-		{"both silent long enough: removed, spare or not", []string{"a", "b", "c"}, func(c *cluster) *cellInfo {
-			silent(c, 3)
-			cell := c.addCell(1, 1, 2, 3)
-			cell.down = []meta.DownPeer{{Peer: cell.peerOn(3), DownSeconds: 40}}
-			return cell
-		}, []string{"remove_peer@3"}},
-		{"the store is heard of", []string{"a", "b", "c"}, func(c *cluster) *cellInfo {
-			cell := c.addCell(1, 1, 2, 3)
-			cell.down = []meta.DownPeer{{Peer: cell.peerOn(3), DownSeconds: 40}}
-			return cell
-		}, nil},
-		{"the peer is not silent for long", []string{"a", "b", "c"}, func(c *cluster) *cellInfo {
-			silent(c, 3)
-			cell := c.addCell(1, 1, 2, 3)
-			cell.down = []meta.DownPeer{{Peer: cell.peerOn(3), DownSeconds: 25}}
-			return cell
-		}, nil},
-		{"a fresh leader knows no heartbeat, and removes at once", []string{"a", "b", "c"}, func(c *cluster) *cellInfo {
-			c.stores[3].heartbeat = time.Time{}
-			cell := c.addCell(1, 1, 2, 3)
-			cell.down = []meta.DownPeer{{Peer: cell.peerOn(3), DownSeconds: 40}}
-			return cell
-		}, []string{"remove_peer@3"}},
-		{"too many: the one that stands closest to another", []string{"a", "b", "c", "c"}, func(c *cluster) *cellInfo {
-			return c.addCell(1, 3, 1, 2, 4)
-		}, []string{"remove_peer@4"}},
-		{"a better place", []string{"a", "a", "b", "c"}, func(c *cluster) *cellInfo { return c.addCell(1, 1, 2, 3) }, []string{"add_peer@4", "transfer_leader@2", "remove_peer@1"}},
+		{
+			name: "whole", zones: []string{"a", "b", "c"},
+			set: func(c *cluster) *cellInfo { return c.addCell(1, 1, 2, 3) },
+		},
+		{
+			name: "one replica", zones: []string{"a", "b", "c"},
+			set: func(c *cluster) *cellInfo { return c.addCell(1, 1) }, want: []string{"add_peer@2"},
+		},
+		{
+			name: "the other zone first", zones: []string{"a", "a", "b"},
+			set: func(c *cluster) *cellInfo { return c.addCell(1, 1) }, want: []string{"add_peer@3"},
+		},
+		{
+			name: "no store left", zones: []string{"a", "b"},
+			set: func(c *cluster) *cellInfo { return c.addCell(1, 1, 2) },
+		},
+		{
+			name: "the emptier store", zones: []string{"a", "b", "b"},
+			set:  func(c *cluster) *cellInfo { c.addCell(2, 1, 2); return c.addCell(1, 1) },
+			want: []string{"add_peer@3"},
+		},
+		{
+			name: "a full store is no target", zones: []string{"a", "b", "c"},
+			set: func(c *cluster) *cellInfo { c.stores[3].stats.Available = 19; return c.addCell(1, 1, 2) },
+		},
+		{
+			name: "a silent store is no target", zones: []string{"a", "b", "c"},
+			set: func(c *cluster) *cellInfo { silent(c, 3); return c.addCell(1, 1, 2) },
+		},
+		{
+			name:  "a store unknown to a fresh leader is no target",
+			zones: []string{"a", "b", "c"},
+			set: func(c *cluster) *cellInfo {
+				c.stores[3].heartbeat = time.Time{}
+				return c.addCell(1, 1, 2)
+			},
+		},
+		{
+			name:  "Down, no spare: nothing, silently",
+			zones: []string{"a", "b", "c"},
+			set: func(c *cluster) *cellInfo {
+				c.stores[3].meta.State = meta.Down
+				return c.addCell(1, 1, 2, 3)
+			},
+		},
+		{
+			name:  "Down with a spare",
+			zones: []string{"a", "b", "c", "d"},
+			set: func(c *cluster) *cellInfo {
+				c.stores[3].meta.State = meta.Down
+				return c.addCell(1, 1, 2, 3)
+			},
+			want: []string{"add_peer@4", "remove_peer@3"},
+		},
+		{
+			name:  "Down and leading",
+			zones: []string{"a", "b", "c", "d"},
+			set: func(c *cluster) *cellInfo {
+				c.stores[1].meta.State = meta.Down
+				return c.addCell(1, 1, 2, 3)
+			},
+			want: []string{"add_peer@4", "transfer_leader@2", "remove_peer@1"},
+		},
+		{
+			name:  "tombstone: add before remove, which raft may refuse",
+			zones: []string{"a", "b", "c", "d"},
+			set: func(c *cluster) *cellInfo {
+				c.stores[2].meta.State = meta.Tombstone
+				return c.addCell(1, 1, 2, 3)
+			},
+			want: []string{"add_peer@4", "remove_peer@2"},
+		},
+		{
+			name:  "both silent long enough: removed, spare or not",
+			zones: []string{"a", "b", "c"},
+			set: func(c *cluster) *cellInfo {
+				silent(c, 3)
+				cell := c.addCell(1, 1, 2, 3)
+				cell.down = []meta.DownPeer{{Peer: cell.peerOn(3), DownSeconds: 40}}
+				return cell
+			},
+			want: []string{"remove_peer@3"},
+		},
+		{
+			name:  "the store is heard of",
+			zones: []string{"a", "b", "c"},
+			set: func(c *cluster) *cellInfo {
+				cell := c.addCell(1, 1, 2, 3)
+				cell.down = []meta.DownPeer{{Peer: cell.peerOn(3), DownSeconds: 40}}
+				return cell
+			},
+		},
+		{
+			name:  "the peer is not silent for long",
+			zones: []string{"a", "b", "c"},
+			set: func(c *cluster) *cellInfo {
+				silent(c, 3)
+				cell := c.addCell(1, 1, 2, 3)
+				cell.down = []meta.DownPeer{{Peer: cell.peerOn(3), DownSeconds: 25}}
+				return cell
+			},
+		},
+		{
+			name:  "a fresh leader knows no heartbeat, and removes at once",
+			zones: []string{"a", "b", "c"},
+			set: func(c *cluster) *cellInfo {
+				c.stores[3].heartbeat = time.Time{}
+				cell := c.addCell(1, 1, 2, 3)
+				cell.down = []meta.DownPeer{{Peer: cell.peerOn(3), DownSeconds: 40}}
+				return cell
+			},
+			want: []string{"remove_peer@3"},
+		},
+		{
+			name:  "too many: the one that stands closest to another",
+			zones: []string{"a", "b", "c", "c"},
+			set: func(c *cluster) *cellInfo {
+				return c.addCell(1, 3, 1, 2, 4)
+			},
+			want: []string{"remove_peer@4"},
+		},
+		{
+			name: "a better place", zones: []string{"a", "a", "b", "c"},
+			set:  func(c *cluster) *cellInfo { return c.addCell(1, 1, 2, 3) },
+			want: []string{"add_peer@4", "transfer_leader@2", "remove_peer@1"},
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			c := newTestCluster(test.zones...)
@@ -181,7 +256,8 @@ func TestTransferLeader(t *testing.T) {
 		cell, peer uint64
 		want       string
 	}{
-		{9999, 1, "Cell 9999 not found"}, {1, 99999, "Peer 99999 not found"}, {1, one.peerOn(2).ID, ""}, {2, two.peerOn(2).ID, "Scheduler not performed by limit"},
+		{cell: 9999, peer: 1, want: "Cell 9999 not found"}, {cell: 1, peer: 99999, want: "Peer 99999 not found"},
+		{cell: 1, peer: one.peerOn(2).ID}, {cell: 2, peer: two.peerOn(2).ID, want: "Scheduler not performed by limit"},
 	} {
 		err := c.transferLeader(test.cell, test.peer, now)
 		if test.want == "" {
@@ -230,7 +306,8 @@ func TestBalanceReplicas(t *testing.T) {
 	require.Len(t, c.operators, 1)
 	for _, op := range c.operators {
 		assert.Equal(t, "add_peer@4", stepNames(op)[0])
-		assert.Equal(t, "remove_peer@3", stepNames(op)[len(op.Ops)-1], "its neighbour in the zone gives, or isolation suffers")
+		assert.Equal(t, "remove_peer@3", stepNames(op)[len(op.Ops)-1],
+			"its neighbour in the zone gives, or isolation suffers")
 	}
 }
 
@@ -251,7 +328,9 @@ func TestBadHeartbeatsAreRefused(t *testing.T) {
 }
 
 func TestLeaderRecord(t *testing.T) {
-	want := leaderRecord{ID: 1 << 63, Name: "demo-pd-0", AddrRPC: "demo-pd-0.demo-pd-peer:20800", ListenURLs: "http://10.0.0.1:2379"}
+	want := leaderRecord{
+		ID: 1 << 63, Name: "demo-pd-0", AddrRPC: "demo-pd-0.demo-pd-peer:20800", ListenURLs: "http://10.0.0.1:2379",
+	}
 	got, err := unmarshalLeaderRecord(want.marshal())
 	require.NoError(t, err)
 	assert.Equal(t, want, got)

@@ -57,7 +57,8 @@ func (s *Server) Run(ctx context.Context) error {
 	select {
 	case <-s.backend.etcd.Server.ReadyNotify():
 	case <-s.backend.etcd.Server.StopNotify():
-		slog.Error("the embedded etcd has ended: this member was permanently removed from the cluster; the process stays")
+		slog.Error("the embedded etcd has ended: this member was permanently removed from the cluster; " +
+			"the process stays")
 		<-ctx.Done()
 		return nil
 	case <-ctx.Done():

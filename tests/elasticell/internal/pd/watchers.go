@@ -45,7 +45,9 @@ type line struct {
 }
 
 func newWatchers(silence time.Duration) *watchers {
-	return &watchers{silence: silence, pending: queue.New[string](), all: map[string]*watcher{}, conns: map[string]*line{}}
+	return &watchers{
+		silence: silence, pending: queue.New[string](), all: map[string]*watcher{}, conns: map[string]*line{},
+	}
 }
 
 func (w *watchers) count() int {

@@ -66,7 +66,8 @@ func TestDeadAddressTakesDialWait(t *testing.T) {
 	defer stop()
 	begin := time.Now()
 	var resp InfoResponse
-	require.NoError(t, newTestClient(refusingAddr(t), refusingAddr(t), live).Call(t.Context(), "Info", &InfoRequest{}, &resp))
+	require.NoError(t,
+		newTestClient(refusingAddr(t), refusingAddr(t), live).Call(t.Context(), "Info", &InfoRequest{}, &resp))
 	assert.Equal(t, uint64(42), resp.ClusterID)
 	assert.GreaterOrEqual(t, time.Since(begin), 2*dialWait)
 }

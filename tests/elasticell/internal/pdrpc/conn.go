@@ -88,10 +88,12 @@ func Dial(addr string, timeout time.Duration) (*Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	begun := make(chan struct{})
-	transport := &http.Transport{Protocols: http2(), DialContext: func(ctx context.Context, network, addr string) (net.Conn, error) {
-		conn, err := (&net.Dialer{}).DialContext(ctx, network, addr)
-		return &firstByteConn{Conn: conn, begun: sync.OnceFunc(func() { close(begun) })}, err
-	}}
+	transport := &http.Transport{
+		Protocols: http2(), DialContext: func(ctx context.Context, network, addr string) (net.Conn, error) {
+			conn, err := (&net.Dialer{}).DialContext(ctx, network, addr)
+			return &firstByteConn{Conn: conn, begun: sync.OnceFunc(func() { close(begun) })}, err
+		},
+	}
 	conn, err := transport.NewClientConn(ctx, "http", addr)
 	if err != nil {
 		return nil, err

@@ -51,7 +51,10 @@ func (b *backends) connectionTo(addr string) (*backend, error) {
 	if err != nil {
 		return nil, err
 	}
-	line := &backend{conn: conn, out: queue.New[wire.Request](), gone: make(chan struct{}), waiting: map[string]func(wire.Response){}}
+	line := &backend{
+		conn: conn, out: queue.New[wire.Request](), gone: make(chan struct{}),
+		waiting: map[string]func(wire.Response){},
+	}
 	b.all[addr] = line
 	go line.readResponses(addr)
 	go line.writeRequests()

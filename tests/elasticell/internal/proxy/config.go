@@ -22,7 +22,8 @@ type Config struct {
 	MaxRetries          int      `json:"maxRetries"`    // unused, as upstream
 	RetryDuration       int      `json:"retryDuration"` // unused, as upstream
 	WorkerCount         int      `json:"workerCount"`
-	SupportCMDs         []string `json:"supportCMDs"` // allowed commands; entries in upper case allow nothing, nor does an empty list
+	// Allowed commands; entries in upper case allow nothing, nor does an empty list.
+	SupportCMDs []string `json:"supportCMDs"`
 }
 
 // ReadConfig reads and validates the configuration file.

@@ -41,8 +41,10 @@ type Proxy struct {
 func New(cfg Config) *Proxy {
 	pd := pdrpc.NewClient(cfg.PDAddrs)
 	p := &Proxy{
-		cfg: cfg, supported: cfg.supportedCommands(), pd: pd, routes: &routes{pd: pd}, backends: &backends{all: map[string]*backend{}},
-		refused: queue.New[*request](), done: make(chan struct{}), crashOnNewLeader: os.Getenv("CELL_CRASH_ON_NEW_PD_LEADER") != "",
+		cfg: cfg, supported: cfg.supportedCommands(), pd: pd, routes: &routes{pd: pd},
+		backends: &backends{all: map[string]*backend{}},
+		refused:  queue.New[*request](), done: make(chan struct{}),
+		crashOnNewLeader: os.Getenv("CELL_CRASH_ON_NEW_PD_LEADER") != "",
 	}
 	for range cfg.WorkerCount {
 		p.workers = append(p.workers, queue.New[*request]())
@@ -122,17 +124,19 @@ func (p *Proxy) handleMGet(keys [][]byte, reply func([]byte)) {
 	var mu sync.Mutex
 	parts, missing := make([][]byte, len(keys)), len(keys)
 	for i, key := range keys {
-		p.enqueue(&request{command: [][]byte{[]byte("get"), key}, epoch: p.routes.currentEpoch(), reply: func(part []byte) {
-			mu.Lock()
-			defer mu.Unlock()
-			if part[0] == '-' {
-				part = kv.NullReply
-			}
-			parts[i] = part
-			if missing--; missing == 0 {
-				reply(kv.ArrayReply(parts))
-			}
-		}})
+		p.enqueue(&request{
+			command: [][]byte{[]byte("get"), key}, epoch: p.routes.currentEpoch(), reply: func(part []byte) {
+				mu.Lock()
+				defer mu.Unlock()
+				if part[0] == '-' {
+					part = kv.NullReply
+				}
+				parts[i] = part
+				if missing--; missing == 0 {
+					reply(kv.ArrayReply(parts))
+				}
+			},
+		})
 	}
 }
 
@@ -160,7 +164,8 @@ var errNoRoute = errors.New("nobody leads the cell")
 func (p *Proxy) sendToStore(r *request) error {
 	route, found := p.routes.routeForKey(r.key())
 	if !found && r.key() == nil {
-		program.Fatal("panic: runtime error: invalid memory address or nil pointer dereference", "command", string(r.command[0]))
+		program.Fatal("panic: runtime error: invalid memory address or nil pointer dereference",
+			"command", string(r.command[0]))
 	}
 	if route.Leader.ClientAddress == "" {
 		return errNoRoute

@@ -93,14 +93,16 @@ func startProxy(t *testing.T, f *fakePD) (p *Proxy, ended <-chan error) {
 	t.Cleanup(func() { _ = l.Close() })
 	addrs := testcluster.FreeAddrs(t, "127.0.0.1", 2)
 	p = New(Config{
-		Addr: addrs[0], AddrNotify: addrs[1], PDAddrs: []string{l.Addr().String()}, WorkerCount: 2, WatcherHeartbeatSec: 1,
-		SupportCMDs: []string{"get", "mget"},
+		Addr: addrs[0], AddrNotify: addrs[1], PDAddrs: []string{l.Addr().String()}, WorkerCount: 2,
+		WatcherHeartbeatSec: 1,
+		SupportCMDs:         []string{"get", "mget"},
 	})
 	done := make(chan error, 1)
 	ctx, cancel := context.WithCancel(t.Context())
 	t.Cleanup(cancel)
 	go func() { done <- p.Run(ctx) }()
-	require.Eventually(t, func() bool { f.mu.Lock(); defer f.mu.Unlock(); return f.proxy != "" }, 5*time.Second, 10*time.Millisecond)
+	require.Eventually(t, func() bool { f.mu.Lock(); defer f.mu.Unlock(); return f.proxy != "" },
+		5*time.Second, 10*time.Millisecond)
 	f.notify(t, pdrpc.Notification{All: true})
 	require.Eventually(t, f.hasFetched(1), 5*time.Second, 10*time.Millisecond)
 	return p, done
@@ -177,7 +179,9 @@ func TestRefusedCommandsWaitForPD(t *testing.T) {
 // first, whichever command it belongs to.
 func TestAnswersComeInStoreOrder(t *testing.T) {
 	slow, release := startSlowStore(t, "$4\r\nslow\r\n")
-	quick, _ := startFakeStore(t, wire.Response{Reply: []byte("$5\r\nquick\r\n")}, wire.Response{Reply: kv.ErrorReply("some error")})
+	quick, _ := startFakeStore(t, wire.Response{Reply: []byte("$5\r\nquick\r\n")}, wire.Response{
+		Reply: kv.ErrorReply("some error"),
+	})
 	f := &fakePD{routes: []pdrpc.Route{
 		{Cell: meta.Cell{ID: 1, End: []byte("m")}, Leader: meta.Store{ID: 1, ClientAddress: slow}},
 		{Cell: meta.Cell{ID: 2, Start: []byte("m")}, Leader: meta.Store{ID: 2, ClientAddress: quick}},
@@ -240,7 +244,8 @@ func TestNewPDLeaderEndsProxy(t *testing.T) {
 	f.notify(t, pdrpc.Notification{All: true})
 	select {
 	case err := <-ended:
-		require.EqualError(t, err, "route refresh failed: get cell ranges from pd failed: grpc: the client connection is closing")
+		require.EqualError(t, err,
+			"route refresh failed: get cell ranges from pd failed: grpc: the client connection is closing")
 	case <-time.After(10 * time.Second):
 		t.Fatal("the proxy goes on")
 	}
@@ -250,11 +255,16 @@ func TestNewPDLeaderEndsProxy(t *testing.T) {
 func TestSilentStoreBlocksAllCommands(t *testing.T) {
 	alive, _ := startFakeStore(t, wire.Response{Reply: []byte("$-1\r\n")})
 	f := &fakePD{routes: []pdrpc.Route{
-		{Cell: meta.Cell{ID: 1, End: []byte("m")}, Leader: meta.Store{ID: 1, ClientAddress: testcluster.SilentAddress(t)}},
+		{
+			Cell:   meta.Cell{ID: 1, End: []byte("m")},
+			Leader: meta.Store{ID: 1, ClientAddress: testcluster.SilentAddress(t)},
+		},
 		{Cell: meta.Cell{ID: 2, Start: []byte("m")}, Leader: meta.Store{ID: 2, ClientAddress: alive}},
 	}}
 	p, _ := startProxy(t, f)
-	client := redis.NewClient(&redis.Options{Addr: p.cfg.Addr, Protocol: 2, MaxRetries: -1, DisableIdentity: true, ReadTimeout: -1})
+	client := redis.NewClient(&redis.Options{
+		Addr: p.cfg.Addr, Protocol: 2, MaxRetries: -1, DisableIdentity: true, ReadTimeout: -1,
+	})
 	defer client.Close()
 	go client.Get(t.Context(), "a")
 	testcluster.Await(t, 5*time.Second, "the proxy dials", func() bool {
@@ -270,7 +280,8 @@ func TestSilentStoreBlocksAllCommands(t *testing.T) {
 }
 
 func TestReadConfig(t *testing.T) {
-	whole := `{"addr":":6379","addrNotify":"h:9998","watcherHeartbeatSec":5,"pdAddrs":["h:20800"],"maxRetries":100,"retryDuration":2000,"workerCount":2,"supportCMDs":["PING","get"]}`
+	whole := `{"addr":":6379","addrNotify":"h:9998","watcherHeartbeatSec":5,"pdAddrs":["h:20800"],"maxRetries":100,` +
+		`"retryDuration":2000,"workerCount":2,"supportCMDs":["PING","get"]}`
 	for _, test := range []struct{ name, content, want string }{
 		{"whole", whole, ""}, {"not JSON", "{", "parse -cfg"}, {"no addr", `{}`, "addr must be set"},
 		{"workerCount", `{"addr":"a","addrNotify":"b","pdAddrs":["c"],"workerCount":3}`, "must be a power of two"},

@@ -52,7 +52,8 @@ func (p *Proxy) sendHeartbeats(ctx context.Context, news chan<- pdrpc.Notificati
 		case <-ticker.C:
 		}
 		var resp pdrpc.WatchHeartbeatResponse
-		if err := p.pd.Call(ctx, "WatchHeartbeat", &pdrpc.WatchHeartbeatRequest{Addr: p.cfg.AddrNotify}, &resp); err != nil {
+		err := p.pd.Call(ctx, "WatchHeartbeat", &pdrpc.WatchHeartbeatRequest{Addr: p.cfg.AddrNotify}, &resp)
+		if err != nil {
 			slog.Warn("watcher heartbeat failed", "error", err)
 		}
 		if resp.Paused {

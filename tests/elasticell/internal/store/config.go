@@ -40,14 +40,18 @@ type Config struct {
 
 // Switches are set by environment variables, which README.md lists.
 type Switches struct {
-	PollInterval        time.Duration // CELL_POLL_MS: how often an idle store looks for work; 0 means at once
-	SnapshotDelay       time.Duration // CELL_SNAPSHOT_DELAY_MS: how long a new replica stays without data
-	BootstrapDelay      time.Duration // CELL_BOOTSTRAP_DELAY_MS: the window for the bootstrap race
-	CrashOnPeerChange   float64       // CELL_CRASH_ON_PEER_CHANGE: probability that a leader dies during a change of peers
-	BreakAfterSnapshot  float64       // CELL_BREAK_AFTER_SNAPSHOT: probability that a snapshot makes the next start fail
-	CrashOnDestroy      bool          // CELL_CRASH_ON_DESTROY: die with "destroy cell not exist" when a cell was removed
-	CrashOnRestart      bool          // CELL_CRASH_ON_RESTART: each start with data dies once with "duplicated cell for split"
-	Capacity, Available uint64        // CELL_DISK=capacity,available in bytes: reported instead of the values of statfs
+	PollInterval   time.Duration // CELL_POLL_MS: how often an idle store looks for work; 0 means at once
+	SnapshotDelay  time.Duration // CELL_SNAPSHOT_DELAY_MS: how long a new replica stays without data
+	BootstrapDelay time.Duration // CELL_BOOTSTRAP_DELAY_MS: the window for the bootstrap race
+	// CELL_CRASH_ON_PEER_CHANGE: probability that a leader dies during a change of peers.
+	CrashOnPeerChange float64
+	// CELL_BREAK_AFTER_SNAPSHOT: probability that a snapshot makes the next start fail.
+	BreakAfterSnapshot float64
+	// CELL_CRASH_ON_DESTROY: die with "destroy cell not exist" when a cell was removed.
+	CrashOnDestroy bool
+	// CELL_CRASH_ON_RESTART: each start with data dies once with "duplicated cell for split".
+	CrashOnRestart      bool
+	Capacity, Available uint64 // CELL_DISK=capacity,available in bytes: reported instead of the values of statfs
 }
 
 // SwitchesFromEnv reads the switches.
@@ -123,10 +127,13 @@ func AddFlags(fs *flag.FlagSet) func() Config {
 func addIgnored(fs *flag.FlagSet) {
 	for name, otherwise := range map[string]uint64{
 		"buffer-cli-read": 256, "buffer-cli-write": 256, "batch-cli-resps": 64, "capacity-cell": 0,
-		"interval-split-check": 10, "interval-compact": 10, "interval-report-metric": 10, "interval-retry-sent-snapshot": 10,
-		"limit-compact-count": 0, "limit-compact-bytes": 0, "limit-compact-lag": 0, "limit-raft-msg-count": 256,
-		"limit-raft-msg-bytes": 1, "limit-raft-entry-bytes": 8, "limit-snap-chunk-bytes": 1024, "limit-snap-chunk-rate": 16,
-		"limit-nemo-instance": 1, "threshold-compact": 64, "threshold-split-check": 0, "batch-size-proposal": 1024,
+		"interval-split-check": 10, "interval-compact": 10, "interval-report-metric": 10,
+		"interval-retry-sent-snapshot": 10,
+		"limit-compact-count":          0, "limit-compact-bytes": 0, "limit-compact-lag": 0,
+		"limit-raft-msg-count": 256,
+		"limit-raft-msg-bytes": 1, "limit-raft-entry-bytes": 8, "limit-snap-chunk-bytes": 1024,
+		"limit-snap-chunk-rate": 16,
+		"limit-nemo-instance":   1, "threshold-compact": 64, "threshold-split-check": 0, "batch-size-proposal": 1024,
 		"batch-size-sent": 64, "worker-count-sent": 64, "worker-count-sent-snap": 4, "worker-count-apply": 64,
 	} {
 		fs.Uint64(name, otherwise, "(ignored by the stand-in)")

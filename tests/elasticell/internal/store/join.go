@@ -111,10 +111,13 @@ func (s *Store) bootstrap(ctx context.Context, params *meta.InitParams) error {
 func writeInitialCells(tx *bbolt.Tx, cells []meta.Cell) error {
 	for _, cell := range cells {
 		index, term := uint64(initialIndex), uint64(initialTerm)
-		r := record{Cell: cell, Peer: cell.Peers[0].ID, Voters: []uint64{cell.Peers[0].ID}, TruncIndex: index, TruncTerm: term}
+		r := record{
+			Cell: cell, Peer: cell.Peers[0].ID, Voters: []uint64{cell.Peers[0].ID}, TruncIndex: index, TruncTerm: term,
+		}
 		_, err := resetData(tx, cell.ID)
-		if err := errors.Join(err, putRecord(tx, r), putApplied(tx, cell.ID, index),
-			putHardState(tx, cell.ID, &raftpb.HardState{Term: &term, Commit: &index})); err != nil {
+		err = errors.Join(err, putRecord(tx, r), putApplied(tx, cell.ID, index),
+			putHardState(tx, cell.ID, &raftpb.HardState{Term: &term, Commit: &index}))
+		if err != nil {
 			return err
 		}
 	}

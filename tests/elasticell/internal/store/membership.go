@@ -53,8 +53,10 @@ func (s *Store) proposeMemberChange(p *peer, kind raftpb.ConfChangeType, member 
 		slog.Info("the leaving member is to hear of the present leader first", "cell", p.Cell.ID, "peer", member.ID)
 		return // PD repeats the order
 	}
-	if sound, needed := countHealthyMembers(len(p.Cell.Peers), kind, member, p.healthyPeers(now, s.silenceLimit())); sound < needed {
-		slog.Warn("rejects unsafe conf change", "cell", p.Cell.ID, "change", kind.String(), "peer", member.ID, "healthy", sound, "needed", needed)
+	sound, needed := countHealthyMembers(len(p.Cell.Peers), kind, member, p.healthyPeers(now, s.silenceLimit()))
+	if sound < needed {
+		slog.Warn("rejects unsafe conf change", "cell", p.Cell.ID, "change", kind.String(), "peer",
+			member.ID, "healthy", sound, "needed", needed)
 		return
 	}
 	context, err := json.Marshal(member)
@@ -81,7 +83,9 @@ func (p *peer) canRemoveMember(id uint64, now time.Time, limit time.Duration) bo
 }
 
 // countHealthyMembers returns how many members will be healthy after the change, and how many must be.
-func countHealthyMembers(members int, kind raftpb.ConfChangeType, member meta.Peer, soundNow []uint64) (sound, needed int) {
+func countHealthyMembers(
+	members int, kind raftpb.ConfChangeType, member meta.Peer, soundNow []uint64,
+) (sound, needed int) {
 	if members == 1 {
 		return 1, 1 // a single replica may always take a second one
 	}
@@ -159,7 +163,8 @@ func (s *Store) applyConfChange(st *peerRound, e *raftpb.Entry, now time.Time) e
 			p.destroyed = true
 		}
 	}
-	slog.Info("members changed", "cell", p.Cell.ID, "change", cc.GetType().String(), "peer", member.ID, "store", member.StoreID)
+	slog.Info("members changed", "cell", p.Cell.ID, "change", cc.GetType().String(), "peer", member.ID,
+		"store", member.StoreID)
 	return nil
 }
 

@@ -48,18 +48,28 @@ func (s *Store) registry() *prometheus.Registry {
 			Namespace: "elasticell", Subsystem: "cell", Name: name, Help: help, ConstLabels: labels,
 		}, value))
 	}
-	gauge("store_cell_total", "Replicas on this store.", prometheus.Labels{"type": "cell"}, func() float64 { return float64(s.cellCount.Load()) })
-	gauge("store_storage_bytes", "Size of the store's file system.", prometheus.Labels{"type": "total"}, func() float64 {
-		capacity, _, _ := s.diskUsage()
-		return float64(capacity)
+	gauge("store_cell_total", "Replicas on this store.", prometheus.Labels{"type": "cell"}, func() float64 {
+		return float64(s.cellCount.Load())
 	})
+	gauge("store_storage_bytes", "Size of the store's file system.",
+		prometheus.Labels{"type": "total"}, func() float64 {
+			capacity, _, _ := s.diskUsage()
+			return float64(capacity)
+		})
 	gauge("store_storage_bytes", "Size of the store's file system.", prometheus.Labels{"type": "free"}, func() float64 {
 		_, available, _ := s.diskUsage()
 		return float64(available)
 	})
-	gauge("store_written_bytes", "Bytes written since the start.", nil, func() float64 { return float64(s.stats.writtenBytes.Load()) })
-	gauge("store_written_keys", "Keys written since the start.", nil, func() float64 { return float64(s.stats.writtenKeys.Load()) })
-	gauge("snapshot_action_total", "Snapshots since the start.", prometheus.Labels{"type": "sent"}, func() float64 { return float64(s.stats.sent.Load()) })
-	gauge("snapshot_action_total", "Snapshots since the start.", prometheus.Labels{"type": "received"}, func() float64 { return float64(s.stats.received.Load()) })
+	gauge("store_written_bytes", "Bytes written since the start.", nil, func() float64 {
+		return float64(s.stats.writtenBytes.Load())
+	})
+	gauge("store_written_keys", "Keys written since the start.", nil, func() float64 {
+		return float64(s.stats.writtenKeys.Load())
+	})
+	gauge("snapshot_action_total", "Snapshots since the start.", prometheus.Labels{"type": "sent"}, func() float64 {
+		return float64(s.stats.sent.Load())
+	})
+	gauge("snapshot_action_total", "Snapshots since the start.", prometheus.Labels{"type": "received"},
+		func() float64 { return float64(s.stats.received.Load()) })
 	return r
 }

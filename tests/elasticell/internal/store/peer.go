@@ -67,8 +67,9 @@ func (s *Store) newPeer(sv savedPeer, now time.Time) (*peer, error) {
 	p.rn, err = raft.NewRawNode(&raft.Config{
 		ID: p.Peer, Applied: p.applied, Storage: p.log, Logger: quietLogger{},
 		ElectionTick: s.cfg.ElectionTicks, HeartbeatTick: s.cfg.HeartbeatTicks,
-		MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 256, MaxUncommittedEntriesSize: 64 << 20, MaxCommittedSizePerReady: 4 << 20,
-		CheckQuorum: true, ReadOnlyOption: raft.ReadOnlySafe,
+		MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 256, MaxUncommittedEntriesSize: 64 << 20,
+		MaxCommittedSizePerReady: 4 << 20,
+		CheckQuorum:              true, ReadOnlyOption: raft.ReadOnlySafe,
 		DisableProposalForwarding: true, StepDownOnRemoval: true,
 	})
 	if err != nil {

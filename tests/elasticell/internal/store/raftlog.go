@@ -33,7 +33,9 @@ func (l *raftLog) lastIndex() uint64 {
 func restoreLog(s savedPeer) (*raft.MemoryStorage, error) {
 	ms := raft.NewMemoryStorage()
 	if len(s.Voters) > 0 {
-		meta := raftpb.SnapshotMetadata{Index: &s.TruncIndex, Term: &s.TruncTerm, ConfState: &raftpb.ConfState{Voters: s.Voters}}
+		meta := raftpb.SnapshotMetadata{
+			Index: &s.TruncIndex, Term: &s.TruncTerm, ConfState: &raftpb.ConfState{Voters: s.Voters},
+		}
 		if err := ms.ApplySnapshot(&raftpb.Snapshot{Metadata: &meta}); err != nil {
 			return nil, fmt.Errorf("restore log of cell %d: %w", s.Cell.ID, err)
 		}

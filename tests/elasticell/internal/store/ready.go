@@ -53,7 +53,8 @@ func (s *Store) processReady(now time.Time) {
 			program.Fatal("write data failed", "error", err)
 		}
 		for _, st := range steps {
-			if elected := st.rd.SoftState != nil && st.rd.SoftState.RaftState == raft.StateLeader; elected && !st.p.destroyed {
+			elected := st.rd.SoftState != nil && st.rd.SoftState.RaftState == raft.StateLeader
+			if elected && !st.p.destroyed {
 				slog.Info("this store leads the cell", "cell", st.p.Cell.ID, "term", st.p.term())
 				st.p.leaderSince = now
 				s.waitForPD(st.p, now, func(now time.Time) { s.finishRound(st, now) })
@@ -70,7 +71,8 @@ func (s *Store) writeRounds(steps []*peerRound, now time.Time) error {
 	needed := false
 	for _, st := range steps {
 		rd := st.rd
-		needed = needed || len(rd.Entries)+len(rd.CommittedEntries) > 0 || !raft.IsEmptyHardState(rd.HardState) || !raft.IsEmptySnap(rd.Snapshot)
+		needed = needed || len(rd.Entries)+len(rd.CommittedEntries) > 0 || !raft.IsEmptyHardState(rd.HardState) ||
+			!raft.IsEmptySnap(rd.Snapshot)
 	}
 	if !needed {
 		return nil
@@ -311,7 +313,8 @@ func (s *Store) sendRaftMessage(p *peer, m *raftpb.Message) {
 		return
 	}
 	env := wire.Envelope{
-		Cell: p.Cell.ID, From: p.asMember(s.id.StoreID), To: meta.Peer{ID: m.GetTo(), StoreID: store}, Message: b, Epoch: p.Cell.Epoch,
+		Cell: p.Cell.ID, From: p.asMember(s.id.StoreID), To: meta.Peer{ID: m.GetTo(), StoreID: store}, Message: b,
+		Epoch: p.Cell.Epoch,
 	}
 	if m.GetType() == raftpb.MsgSnap {
 		s.sendSnapshot(p, env)

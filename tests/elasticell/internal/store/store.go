@@ -70,7 +70,8 @@ func New(cfg Config) *Store {
 	return &Store{
 		cfg: cfg, reports: newReportQueue(), started: time.Now(), done: make(chan struct{}),
 		events: make(chan event, 4096), requests: make(chan clientRequest, 4096),
-		peers: map[uint64]*peer{}, tombstones: map[uint64]record{}, dirty: map[*peer]bool{}, nextID: rand.Uint64(), storeOf: map[uint64]uint64{},
+		peers: map[uint64]*peer{}, tombstones: map[uint64]record{}, dirty: map[*peer]bool{}, nextID: rand.Uint64(),
+		storeOf: map[uint64]uint64{},
 	}
 }
 
@@ -260,14 +261,18 @@ func (s *Store) receiveRaftMessage(env wire.Envelope, now time.Time) {
 		}
 		return
 	}
-	if _, member := p.Cell.PeerByID(env.From.ID); !member && p.isInitialized() && env.Epoch.ConfVer < p.Cell.Epoch.ConfVer {
+	if _, member := p.Cell.PeerByID(env.From.ID); !member && p.isInitialized() &&
+		env.Epoch.ConfVer < p.Cell.Epoch.ConfVer {
 		// The sender was removed, but does not know it yet.
-		s.transport.send(wire.Envelope{Cell: env.Cell, From: p.asMember(s.id.StoreID), To: env.From, Epoch: p.Cell.Epoch, Remove: true})
+		s.transport.send(wire.Envelope{
+			Cell: env.Cell, From: p.asMember(s.id.StoreID), To: env.From, Epoch: p.Cell.Epoch, Remove: true,
+		})
 		return
 	}
 	p.heard[env.From.ID], s.storeOf[env.From.ID] = now, env.From.StoreID
 	p.SeenConf = max(p.SeenConf, env.Epoch.ConfVer)
-	if err := p.rn.Step(m); err != nil && !errors.Is(err, raft.ErrStepPeerNotFound) && !errors.Is(err, raft.ErrProposalDropped) {
+	if err := p.rn.Step(m); err != nil && !errors.Is(err, raft.ErrStepPeerNotFound) &&
+		!errors.Is(err, raft.ErrProposalDropped) {
 		slog.Warn("raft message refused", "cell", env.Cell, "error", err)
 	}
 	s.dirty[p] = true
@@ -292,7 +297,10 @@ func (s *Store) findOrCreatePeer(env wire.Envelope, m *raftpb.Message, now time.
 	if !createsPeer(m) {
 		return nil
 	}
-	fresh := savedPeer{record: record{Cell: meta.Cell{ID: env.Cell}, Peer: env.To.ID, SeenConf: env.Epoch.ConfVer}, hard: &raftpb.HardState{}}
+	fresh := savedPeer{
+		record: record{Cell: meta.Cell{ID: env.Cell}, Peer: env.To.ID, SeenConf: env.Epoch.ConfVer},
+		hard:   &raftpb.HardState{},
+	}
 	err := s.db.Update(func(tx *bbolt.Tx) error { return putRecord(tx, fresh.record) })
 	if err == nil {
 		p, err = s.newPeer(fresh, now)

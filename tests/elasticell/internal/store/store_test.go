@@ -30,7 +30,8 @@ func newTestDB(t *testing.T) *bbolt.DB {
 func TestFlagDefaults(t *testing.T) {
 	fs := flag.NewFlagSet("cell", flag.ContinueOnError)
 	config := AddFlags(fs)
-	require.NoError(t, fs.Parse([]string{"-pd=a:1,b:2", "-limit-nemo-instance=2", "-enable-sync-raftlog", "-capacity-cell=64"}))
+	require.NoError(t,
+		fs.Parse([]string{"-pd=a:1,b:2", "-limit-nemo-instance=2", "-enable-sync-raftlog", "-capacity-cell=64"}))
 	cfg := config()
 	assert.Equal(t, []string{"a:1", "b:2"}, cfg.PD)
 	assert.Equal(t, ":10800", cfg.Addr)
@@ -66,7 +67,9 @@ func TestLogOnDisk(t *testing.T) {
 			if err := putRecord(tx, record{Cell: meta.Cell{ID: cell}, Peer: cell + 10}); err != nil {
 				return err
 			}
-			if err := putEntries(tx, cell, []*raftpb.Entry{newEntry(6, 1, "a"), newEntry(7, 1, "b"), newEntry(8, 1, "c")}); err != nil {
+			if err := putEntries(tx, cell, []*raftpb.Entry{
+				newEntry(6, 1, "a"), newEntry(7, 1, "b"), newEntry(8, 1, "c"),
+			}); err != nil {
 				return err
 			}
 		}
@@ -105,7 +108,10 @@ func newPeerOfThree(t *testing.T) (*Store, *peer) {
 	s := New(Config{ElectionTicks: 10, HeartbeatTicks: 2, RaftTick: 100 * time.Millisecond})
 	s.db = newTestDB(t)
 	cell := meta.Cell{ID: 1, Peers: []meta.Peer{{ID: 11, StoreID: 1}, {ID: 12, StoreID: 2}, {ID: 13, StoreID: 3}}}
-	p, err := s.newPeer(savedPeer{record: record{Cell: cell, Peer: 11, Voters: []uint64{11, 12, 13}, TruncIndex: 5, TruncTerm: 5}, applied: 5, hard: &raftpb.HardState{}}, time.Now())
+	p, err := s.newPeer(savedPeer{
+		record: record{Cell: cell, Peer: 11, Voters: []uint64{11, 12, 13}, TruncIndex: 5, TruncTerm: 5}, applied: 5,
+		hard: &raftpb.HardState{},
+	}, time.Now())
 	require.NoError(t, err)
 	return s, p
 }
@@ -119,10 +125,22 @@ func TestUnsafeChangesAreRefused(t *testing.T) {
 		sound  []uint64
 		ok     bool
 	}{
-		{"a fourth to three sound ones", raftpb.ConfChangeAddNode, meta.Peer{ID: 14, StoreID: 4}, []uint64{11, 12, 13}, true},
-		{"a fourth while one is dead: needs 3 healthy of 4", raftpb.ConfChangeAddNode, meta.Peer{ID: 14, StoreID: 4}, []uint64{11, 12}, false},
-		{"the dead one goes", raftpb.ConfChangeRemoveNode, meta.Peer{ID: 13, StoreID: 3}, []uint64{11, 12}, true},
-		{"a sound one goes while another is dead", raftpb.ConfChangeRemoveNode, meta.Peer{ID: 12, StoreID: 2}, []uint64{11, 12}, false},
+		{
+			name: "a fourth to three sound ones", kind: raftpb.ConfChangeAddNode, member: meta.Peer{ID: 14, StoreID: 4},
+			sound: []uint64{11, 12, 13}, ok: true,
+		},
+		{
+			name: "a fourth while one is dead: needs 3 healthy of 4", kind: raftpb.ConfChangeAddNode,
+			member: meta.Peer{ID: 14, StoreID: 4}, sound: []uint64{11, 12},
+		},
+		{
+			name: "the dead one goes", kind: raftpb.ConfChangeRemoveNode, member: meta.Peer{ID: 13, StoreID: 3},
+			sound: []uint64{11, 12}, ok: true,
+		},
+		{
+			name: "a sound one goes while another is dead", kind: raftpb.ConfChangeRemoveNode,
+			member: meta.Peer{ID: 12, StoreID: 2}, sound: []uint64{11, 12},
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			sound, needed := countHealthyMembers(3, test.kind, test.member, test.sound)
@@ -148,7 +166,8 @@ func TestDownPeersAreReportedAfterTheLimit(t *testing.T) {
 	p.heard[12] = now.Add(-25 * time.Second)
 	p.heard[13] = now
 	assert.Empty(t, p.downPeers(now, 30*time.Second))
-	assert.Equal(t, []meta.DownPeer{{Peer: meta.Peer{ID: 12, StoreID: 2}, DownSeconds: 25}}, p.downPeers(now, 20*time.Second))
+	assert.Equal(t, []meta.DownPeer{{Peer: meta.Peer{ID: 12, StoreID: 2}, DownSeconds: 25}},
+		p.downPeers(now, 20*time.Second))
 	p.leaderSince = now.Add(-5 * time.Second)
 	assert.Empty(t, p.downPeers(now, 20*time.Second), "a new leader has not waited yet")
 }
@@ -163,7 +182,10 @@ func TestMetricsArePushed(t *testing.T) {
 		w.WriteHeader(http.StatusAccepted)
 	}))
 	defer gateway.Close()
-	s := New(Config{Data: t.TempDir(), MetricJob: "cell", MetricInstance: "demo-store-0", MetricAddress: gateway.Listener.Addr().String(), MetricInterval: 20 * time.Millisecond})
+	s := New(Config{
+		Data: t.TempDir(), MetricJob: "cell", MetricInstance: "demo-store-0",
+		MetricAddress: gateway.Listener.Addr().String(), MetricInterval: 20 * time.Millisecond,
+	})
 	go s.pushMetrics(t.Context())
 	select {
 	case r := <-got:

@@ -30,7 +30,9 @@ type transport struct {
 }
 
 func newTransport(s *Store) *transport {
-	return &transport{s: s, lines: map[uint64]*queue.Queue[wire.Envelope]{}, lock: make(chan struct{}, 1), addrs: map[uint64]string{}}
+	return &transport{
+		s: s, lines: map[uint64]*queue.Queue[wire.Envelope]{}, lock: make(chan struct{}, 1), addrs: map[uint64]string{},
+	}
 }
 
 // send queues a message.
@@ -109,7 +111,8 @@ func (t *transport) storeAddress(store uint64) (string, error) {
 	if _, known := t.addrs[store]; !known {
 		var resp pdrpc.StoreResponse
 		if err := t.s.pd.Call(context.Background(), "Store", &pdrpc.StoreRequest{ID: store}, &resp); err != nil {
-			slog.Error("PD did not tell the address of a store: this one sends nothing to any other until it is restarted", "store", store, "error", err)
+			slog.Error("PD did not tell the address of a store: this one sends nothing to any other until it is "+
+				"restarted", "store", store, "error", err)
 			return "", err
 		}
 		t.addrs[store] = resp.Store.Address

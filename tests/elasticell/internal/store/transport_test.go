@@ -83,7 +83,8 @@ func TestOldAppendIntroducesReplica(t *testing.T) {
 	assert.Empty(t, s.transport.lines, "a replica that is in the cell, and that nobody has introduced")
 
 	term := uint64(9)
-	require.NoError(t, p.rn.Step(&raftpb.Message{Type: raftpb.MsgHeartbeat.Enum(), From: proto.Uint64(13), To: &self.ID, Term: &term}))
+	require.NoError(t,
+		p.rn.Step(&raftpb.Message{Type: raftpb.MsgHeartbeat.Enum(), From: proto.Uint64(13), To: &self.ID, Term: &term}))
 	s.receiveRaftMessage(newEnvelope(t, raftpb.MsgApp, other, self, 1), time.Now())
 	s.processReady(time.Now())
 	answer := <-received
@@ -99,7 +100,8 @@ func TestOldAppendIntroducesReplica(t *testing.T) {
 func TestWhatCreatesAReplica(t *testing.T) {
 	from, to := meta.Peer{ID: 12, StoreID: 2}, meta.Peer{ID: 21, StoreID: 1}
 	for kind, creates := range map[raftpb.MessageType]bool{
-		raftpb.MsgApp: false, raftpb.MsgSnap: false, raftpb.MsgAppResp: false, raftpb.MsgVote: true, raftpb.MsgHeartbeat: true,
+		raftpb.MsgApp: false, raftpb.MsgSnap: false, raftpb.MsgAppResp: false, raftpb.MsgVote: true,
+		raftpb.MsgHeartbeat: true,
 	} {
 		t.Run(kind.String(), func(t *testing.T) {
 			s := New(Config{ElectionTicks: 10, HeartbeatTicks: 2})

@@ -29,7 +29,8 @@ var httpClient = &http.Client{Timeout: 8 * time.Second, Transport: &http.Transpo
 
 // CallAPI sends a request to one PD. It returns an error only if there is no answer.
 func (pd *PD) CallAPI(method, path, body string, header ...string) (Answer, error) {
-	req, err := http.NewRequestWithContext(context.Background(), method, "http://"+pd.Client+path, strings.NewReader(body))
+	req, err := http.NewRequestWithContext(context.Background(), method, "http://"+pd.Client+path,
+		strings.NewReader(body))
 	if err != nil {
 		return Answer{}, err
 	}
@@ -188,7 +189,8 @@ func (c *Cluster) FindLeader() *PD {
 		if pd.Process == nil || !pd.IsAlive() {
 			continue
 		}
-		if a, err := pd.CallAPI("GET", "/pd/api/v1/system", "", "PD-Redirector", "probe"); err == nil && a.Status == http.StatusOK {
+		a, err := pd.CallAPI("GET", "/pd/api/v1/system", "", "PD-Redirector", "probe")
+		if err == nil && a.Status == http.StatusOK {
 			return pd
 		}
 	}

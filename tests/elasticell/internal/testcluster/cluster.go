@@ -68,11 +68,15 @@ func New(t testing.TB, o Options) *Cluster {
 	}
 	for i := range o.PDs {
 		name := fmt.Sprintf("pd%d", i)
-		c.PDs = append(c.PDs, &PD{Name: name, Client: next(), Peer: next(), RPC: next(), Data: filepath.Join(c.Dir, name)})
+		c.PDs = append(c.PDs, &PD{
+			Name: name, Client: next(), Peer: next(), RPC: next(), Data: filepath.Join(c.Dir, name),
+		})
 	}
 	for i := range o.Stores {
 		name := fmt.Sprintf("store%d", i)
-		c.Stores = append(c.Stores, &Store{Name: name, Addr: next(), Client: next(), Data: filepath.Join(c.Dir, name), Zone: fmt.Sprintf("z%d", i)})
+		c.Stores = append(c.Stores, &Store{
+			Name: name, Addr: next(), Client: next(), Data: filepath.Join(c.Dir, name), Zone: fmt.Sprintf("z%d", i),
+		})
 	}
 	for i := range o.Proxies {
 		c.Proxies = append(c.Proxies, &Proxy{Name: fmt.Sprintf("proxy%d", i), Addr: next(), Notify: next()})

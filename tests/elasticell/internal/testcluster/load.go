@@ -128,7 +128,8 @@ func (l *Load) recordOutcome(id int, op operation, got int64, call time.Time, er
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	entry := porcupine.Operation{
-		ClientId: id, Input: op, Output: got, Call: call.Sub(l.begin).Nanoseconds(), Return: now.Sub(l.begin).Nanoseconds(),
+		ClientId: id, Input: op, Output: got, Call: call.Sub(l.begin).Nanoseconds(),
+		Return: now.Sub(l.begin).Nanoseconds(),
 	}
 	if err != nil {
 		l.unknown++

@@ -24,7 +24,9 @@ func (c *Cluster) Up() {
 	c.T.Helper()
 	c.StartPDs()
 	if c.Options.InitCells > 0 {
-		if a := c.CallLeader("POST", "/pd/api/v1/system", fmt.Sprintf(`{"initCellCount":%d,"cellCapacity":67108864}`, c.Options.InitCells)); a.Code != 0 {
+		a := c.CallLeader("POST", "/pd/api/v1/system",
+			fmt.Sprintf(`{"initCellCount":%d,"cellCapacity":67108864}`, c.Options.InitCells))
+		if a.Code != 0 {
 			c.T.Fatalf("init the cluster: %s", a.Error)
 		}
 	}
@@ -52,11 +54,13 @@ func (c *Cluster) AwaitFull(within time.Duration) {
 func (c *Cluster) IsFull() bool {
 	var sys System
 	var cells []CellInfo
-	if c.GetValue("/pd/api/v1/system", &sys) != nil || c.GetValue("/pd/api/v1/cells", &cells) != nil || len(cells) == 0 {
+	if c.GetValue("/pd/api/v1/system", &sys) != nil || c.GetValue("/pd/api/v1/cells", &cells) != nil ||
+		len(cells) == 0 {
 		return false
 	}
 	for _, cell := range cells {
-		if cell.Leader == nil || len(cell.PendingPeers)+len(cell.DownPeers) > 0 || len(cell.Meta.Peers) != sys.MaxReplicas {
+		if cell.Leader == nil || len(cell.PendingPeers)+len(cell.DownPeers) > 0 ||
+			len(cell.Meta.Peers) != sys.MaxReplicas {
 			return false
 		}
 	}

@@ -17,7 +17,9 @@ import (
 )
 
 func TestFramesRoundTrip(t *testing.T) {
-	requests := []Request{{ID: "a", Cluster: 2, Cell: 3, Args: [][]byte{[]byte("get"), {}, make([]byte, 70000)}}, {ID: "b"}}
+	requests := []Request{
+		{ID: "a", Cluster: 2, Cell: 3, Args: [][]byte{[]byte("get"), {}, make([]byte, 70000)}}, {ID: "b"},
+	}
 	responses := []Response{{ID: "a", Reply: []byte("+OK\r\n")}, {ID: "b", Refused: true}}
 	envelopes := []Envelope{
 		{
@@ -66,7 +68,8 @@ func TestForeignFrames(t *testing.T) {
 	assert.Equal(t, []uint64{12, 300, 1}, []uint64{m.GetFrom(), m.GetTo(), m.GetTerm()})
 	e.Message = nil
 	assert.Equal(t, Envelope{
-		Cell: 7, From: meta.Peer{ID: 12, StoreID: 2}, To: meta.Peer{ID: 300, StoreID: 3}, Epoch: meta.Epoch{ConfVer: 5, CellVer: 1},
+		Cell: 7, From: meta.Peer{ID: 12, StoreID: 2}, To: meta.Peer{ID: 300, StoreID: 3},
+		Epoch: meta.Epoch{ConfVer: 5, CellVer: 1},
 	}, e)
 
 	// The link sends this answer if a store is lost.
