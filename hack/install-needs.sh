@@ -11,7 +11,7 @@ needs=( # program:package, for Debian and Ubuntu
 	shellcheck:shellcheck
 	buildah:buildah
 	containerd:containerd runc:runc
-	nft:nftables iptables:iptables conntrack:conntrack ip:iproute2
+	nft:nftables iptables:iptables conntrack:conntrack ip:iproute2 nsenter:util-linux
 	redis-cli:redis-tools redis-server:redis-server
 	chromium:chromium
 	node:nodejs npm:npm

@@ -5,7 +5,7 @@
 # Runs the tests: test.sh unit|all|model-all|bench.
 #   unit   quick tests that need only Go; a minute
 #   all    all tests, most of them with the race detector. Some need a real API server or real
-#          nodes on this machine (needs root, see hack/install-needs.sh)
+#          nodes on this machine (needs root, and installs what is missing)
 #   model-all  all of tests/model, of which "all" runs only a part. This includes all
 #          planted bugs and all schedules of faults, except that it runs one in six schedules
 #          with manual changes, and one in four with PD faults, changed answers or two
@@ -105,7 +105,9 @@ summed() {
 		--ignore-non-json-output-lines --raw-command -- "$0" events "$1"
 }
 
+# kubernetes installs what is missing on this machine, and builds the programs of Kubernetes.
 kubernetes() {
+	hack/install-needs.sh
 	go build -C tests/cluster -o "$out/bin/cell-cluster" .
 	CELL_HELM=$("$out/bin/cell-cluster" build)/helm
 	export CELL_HELM # for the tests of a release
