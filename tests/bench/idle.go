@@ -40,7 +40,9 @@ func measureIdle(ctx context.Context, r *rig) (_ []figure, err error) {
 		return nil, err
 	}
 	var figures []figure
-	for _, measure := range []func(context.Context, *rig, *operator, int) ([]figure, error){measurePDPolls, measureNoOpSyncs} {
+	for _, measure := range []func(context.Context, *rig, *operator, int) ([]figure, error){
+		measurePDPolls, measureNoOpSyncs,
+	} {
 		more, err := measure(ctx, r, o, count)
 		if err != nil {
 			return nil, err
@@ -71,8 +73,14 @@ func memoryFigures(empty, full float64, count int) []figure {
 	const mega = 1e6
 	each := (full - empty) / float64(count) / mega
 	return []figure{
-		{"memory of the empty operator (resident)", "≤ 45 MB", fmt.Sprintf("%.1f MB", empty/mega), verdict(empty/mega, 45)},
-		{fmt.Sprintf("memory per cluster, with %d (resident)", count), "≤ 0.3 MB", fmt.Sprintf("%.2f MB", each), verdict(each, 0.3)},
+		{
+			measure: "memory of the empty operator (resident)", budget: "≤ 45 MB",
+			value: fmt.Sprintf("%.1f MB", empty/mega), verdict: verdict(empty/mega, 45),
+		},
+		{
+			measure: fmt.Sprintf("memory per cluster, with %d (resident)", count), budget: "≤ 0.3 MB",
+			value: fmt.Sprintf("%.2f MB", each), verdict: verdict(each, 0.3),
+		},
 	}
 }
 
@@ -95,9 +103,18 @@ func measurePDPolls(ctx context.Context, r *rig, o *operator, count int) ([]figu
 	requests := after.sum(metricRequests) - before.sum(metricRequests)
 	cpu := (after.sum(metricCPU) - before.sum(metricCPU)) / window.Seconds()
 	return []figure{
-		{"calls to PD per settled cluster per minute", "≤ 8", fmt.Sprintf("%.1f", each), verdict(each, 8)},
-		{fmt.Sprintf("API requests of %d settled clusters in a minute, opened watches included", count), "", fmt.Sprintf("%.0f", requests), unbounded},
-		{fmt.Sprintf("CPU of %d settled clusters", count), "", fmt.Sprintf("%.1f %% of a core", 100*cpu), unbounded},
+		{
+			measure: "calls to PD per settled cluster per minute", budget: "≤ 8", value: fmt.Sprintf("%.1f", each),
+			verdict: verdict(each, 8),
+		},
+		{
+			measure: fmt.Sprintf("API requests of %d settled clusters in a minute, opened watches included", count),
+			value:   fmt.Sprintf("%.0f", requests), verdict: unbounded,
+		},
+		{
+			measure: fmt.Sprintf("CPU of %d settled clusters", count), value: fmt.Sprintf("%.1f %% of a core", 100*cpu),
+			verdict: unbounded,
+		},
 	}, nil
 }
 
@@ -122,10 +139,22 @@ func measureNoOpSyncs(ctx context.Context, r *rig, o *operator, count int) ([]fi
 	cpu := 1000 * (after.sum(metricCPU) - before.sum(metricCPU)) / syncs
 	each := float64(r.nodes.CountPDCalls()-calls) / float64(count) / took.Minutes()
 	return []figure{
-		{"API requests of a no-op sync", "0", fmt.Sprintf("%.3f", requests/syncs), verdict(requests/syncs, 0)},
-		{"… duration, 99th percentile", "≤ 5 ms", fmt.Sprintf("%.1f ms", alone), verdict(alone, 5)},
-		{fmt.Sprintf("… CPU, with all that leads to the sync, over %.0f", syncs), "≤ 1 ms", fmt.Sprintf("%.2f ms", cpu), verdict(cpu, 1)},
-		{fmt.Sprintf("… calls to PD per cluster and minute, at %.0f syncs a second", syncs/took.Seconds()), "≤ 8", fmt.Sprintf("%.1f", each), verdict(each, 8)},
+		{
+			measure: "API requests of a no-op sync", budget: "0", value: fmt.Sprintf("%.3f", requests/syncs),
+			verdict: verdict(requests/syncs, 0),
+		},
+		{
+			measure: "… duration, 99th percentile", budget: "≤ 5 ms", value: fmt.Sprintf("%.1f ms", alone),
+			verdict: verdict(alone, 5),
+		},
+		{
+			measure: fmt.Sprintf("… CPU, with all that leads to the sync, over %.0f", syncs), budget: "≤ 1 ms",
+			value: fmt.Sprintf("%.2f ms", cpu), verdict: verdict(cpu, 1),
+		},
+		{
+			measure: fmt.Sprintf("… calls to PD per cluster and minute, at %.0f syncs a second", syncs/took.Seconds()),
+			budget:  "≤ 8", value: fmt.Sprintf("%.1f", each), verdict: verdict(each, 8),
+		},
 	}, nil
 }
 
@@ -139,7 +168,9 @@ func (r *rig) syncOneByOne(ctx context.Context, o *operator, count int) (float64
 	for i := range wanted {
 		body := fmt.Sprintf(`{"metadata":{"annotations":{"touched":"%d"}}}`, i)
 		pod := fmt.Sprintf("idle-%d-pd-0", i%count)
-		if _, err := r.kube.CoreV1().Pods(namespace).Patch(ctx, pod, types.MergePatchType, []byte(body), metav1.PatchOptions{}); err != nil {
+		_, err := r.kube.CoreV1().Pods(namespace).Patch(ctx, pod, types.MergePatchType, []byte(body),
+			metav1.PatchOptions{})
+		if err != nil {
 			return 0, fmt.Errorf("touch pod: %w", err)
 		}
 		if err := sleep(ctx, 10*time.Millisecond); err != nil {
@@ -163,7 +194,9 @@ func (r *rig) syncAllAtOnce(ctx context.Context, o *operator) (before, after met
 	}
 	for i, began := 0, time.Now(); time.Since(began) < window; i++ {
 		body := fmt.Sprintf(`{"metadata":{"labels":{"touched":"%d"}}}`, i)
-		if _, err := r.kube.CoreV1().Nodes().Patch(ctx, fmt.Sprintf("node-%d", i%nodeCount+1), types.MergePatchType, []byte(body), metav1.PatchOptions{}); err != nil {
+		_, err := r.kube.CoreV1().Nodes().Patch(ctx, fmt.Sprintf("node-%d", i%nodeCount+1),
+			types.MergePatchType, []byte(body), metav1.PatchOptions{})
+		if err != nil {
 			return nil, nil, fmt.Errorf("touch node: %w", err)
 		}
 		if err := sleep(ctx, 100*time.Millisecond); err != nil {
@@ -174,38 +207,65 @@ func (r *rig) syncAllAtOnce(ctx context.Context, o *operator) (before, after met
 	return before, after, err
 }
 
-// measureEditLatency adds a store to some clusters one by one, while the PD of another cluster
-// accepts requests but never answers.
+// measureEditLatency adds a store to some clusters, while the PD of another cluster accepts requests but never answers.
+//
+// In the first series, each edit waits until the cluster before it is ready again, so the other clusters are idle. In
+// the second series, an edit follows every 100 ms, so Kubernetes is still starting the stores of earlier edits.
 func measureEditLatency(ctx context.Context, r *rig, count int) ([]figure, error) {
 	r.nodes.PD(types.NamespacedName{Namespace: namespace, Name: "idle-0"}).SetAllModes(pdsim.Unresponsive)
 	// Wait until the operator polls the dead PD. All further polls hang.
 	if err := sleep(ctx, 45*time.Second); err != nil {
 		return nil, err
 	}
-	var took []time.Duration
-	for i := 1; i <= min(100, count-1); i++ {
-		name := fmt.Sprintf("idle-%d", i)
-		cells := r.cells.DeepfabricV1alpha1().CellClusters(namespace)
-		began := time.Now()
-		if _, err := cells.Patch(ctx, name, types.MergePatchType, []byte(`{"spec":{"store":{"replicas":4}}}`), metav1.PatchOptions{}); err != nil {
-			return nil, fmt.Errorf("edit cluster: %w", err)
-		}
-		if err := r.clusters.waitUntil(ctx, name+" has 4 stores", func() bool { return r.clusters.replicas[name+"-store"] == 4 }); err != nil {
+	edits := min(100, (count-1)/2)
+	var single, burst []time.Duration
+	for i := range edits {
+		name, began := fmt.Sprintf("idle-%d", 1+i), time.Now()
+		took, err := r.addStore(ctx, name)
+		if err != nil {
 			return nil, err
 		}
-		took = append(took, time.Since(began))
-		if err := sleep(ctx, 100*time.Millisecond); err != nil {
+		single = append(single, took)
+		isReadyAgain := func() bool { return r.clusters.ready[name].After(began) }
+		if err := r.clusters.waitUntil(ctx, name+" is ready again", isReadyAgain); err != nil {
 			return nil, err
 		}
 	}
-	slices.Sort(took)
-	at := func(q float64) time.Duration { return took[int(q*float64(len(took)-1))] }
-	p99 := float64(at(0.99).Microseconds()) / 1000
+	for i := range edits {
+		took, err := r.addStore(ctx, fmt.Sprintf("idle-%d", 1+edits+i))
+		if err := errors.Join(err, sleep(ctx, 100*time.Millisecond)); err != nil {
+			return nil, err
+		}
+		burst = append(burst, took)
+	}
 	return []figure{
-		{fmt.Sprintf("edit → StatefulSet write, %d idle clusters and a dead PD, 99th percentile of %d", count, len(took)), "≤ 200 ms",
-			fmt.Sprintf("%.0f ms", p99), verdict(p99, 200)},
-		{"… median", "", fmt.Sprintf("%d ms", at(0.5).Milliseconds()), unbounded},
+		editFigure(fmt.Sprintf("edit → StatefulSet write, %d idle clusters and a dead PD, 99th percentile of %d",
+			count, edits), single),
+		editFigure("… with an edit every 100 ms, while Kubernetes starts the earlier stores", burst),
 	}, nil
+}
+
+// addStore edits a cluster, and returns the time until its StatefulSet has a fourth store.
+func (r *rig) addStore(ctx context.Context, name string) (time.Duration, error) {
+	began := time.Now()
+	_, err := r.cells.DeepfabricV1alpha1().CellClusters(namespace).Patch(ctx, name, types.MergePatchType,
+		[]byte(`{"spec":{"store":{"replicas":4}}}`), metav1.PatchOptions{})
+	if err != nil {
+		return 0, fmt.Errorf("edit cluster %s: %w", name, err)
+	}
+	err = r.clusters.waitUntil(ctx, name+" has 4 stores", func() bool {
+		return r.clusters.replicas[name+"-store"] == 4
+	})
+	return time.Since(began), err
+}
+
+func editFigure(measure string, took []time.Duration) figure {
+	slices.Sort(took)
+	milliseconds := func(quantile float64) float64 { return 1000 * took[int(quantile*float64(len(took)-1))].Seconds() }
+	return figure{
+		measure: measure, budget: "≤ 200 ms", verdict: verdict(milliseconds(0.99), 200),
+		value: fmt.Sprintf("%.0f ms (median %.0f ms)", milliseconds(0.99), milliseconds(0.5)),
+	}
 }
 
 func sleep(ctx context.Context, d time.Duration) error {

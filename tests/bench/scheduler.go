@@ -170,7 +170,7 @@ func (r *schedulingRig) createClusters(ctx context.Context, ns string, count int
 		return nil, fmt.Errorf("make namespace: %w", err)
 	}
 	// Pods need it, and kube-controller-manager, which would create it, does not run.
-	_, err := r.kube.CoreV1().ServiceAccounts(ns).Create(ctx,
+	_, err = r.kube.CoreV1().ServiceAccounts(ns).Create(ctx,
 		&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: "default"}}, metav1.CreateOptions{})
 	if err != nil {
 		return nil, fmt.Errorf("make service account: %w", err)
