@@ -16,8 +16,9 @@ func TestRecover(t *testing.T) {
 	assert.NoError(t, Recover(func() error { return nil }))
 	assert.Equal(t, failed, Recover(func() error { return failed }))
 
+	var none []error
 	var caught *Panic
-	require.ErrorAs(t, Recover(func() error { return []error{}[len(t.Name())] }), &caught)
+	require.ErrorAs(t, Recover(func() error { return none[6] }), &caught)
 	assert.Equal(t, "panic: runtime error: index out of range [6] with length 0", caught.Error())
 	assert.Contains(t, caught.Stack, "TestRecover")
 }

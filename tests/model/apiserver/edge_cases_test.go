@@ -30,8 +30,8 @@ import (
 //	an edit during an upgrade or scale-in      TestEditDuringOperation, and at any moment model.TestChangesOfMind
 //	an edit during a failover                  model.TestChangesOfMind, and the workloads "upgrade in a failover" and
 //	                                           "failover not allowed, then allowed"
-//	a missing or crashing image                api.TestFailingPodsAreReported for new clusters, fields.TestGoodHealsBad
-//	                                           for existing ones
+//	a missing or crashing image                api.TestFailingPodsAreReported for new clusters,
+//	                                           fields.TestGoodHealsBad for existing ones
 //	a PD that answers with code 1 or garbage   TestPDAnswersNonsense, and at each write model.TestPDTrouble
 //	a node that returns                        the failover workloads of package model, and e2e on real nodes
 //	a claim stuck in Terminating               TestStuckClaim

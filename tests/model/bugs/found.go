@@ -7,14 +7,14 @@ package bugs
 var Found = []Bug{
 	{
 		Name:   "the replacement of a PD that a user asks for is never begun in a settled cluster",
-		File:   "pkg/manager/member/pd/replacement.go",
+		File:   "pkg/manager/member/pd/failover.go",
 		Old:    "	if !areMembersKnown(c) || enoughToReplace(c) != nil {",
 		New:    "	if areMembersKnown(c) || enoughToReplace(c) != nil {",
 		Caught: "TestUndisturbed/replace-pd$",
 	},
 	{
 		Name:   "a PD is removed by what an old view says of its pod",
-		File:   "pkg/manager/member/pd/change.go",
+		File:   "pkg/manager/member/pd/membership_change.go",
 		Old:    "		return manager.IsMemberStopped(ctx, t.Controls, c, naming.PD, m.Ordinal)\n",
 		New:    "		return true, nil\n",
 		Caught: "TestRestartedBehind/pd-3-to-5",
@@ -51,7 +51,7 @@ var Found = []Bug{
 	},
 	{
 		Name:   "a store starts again on a volume that is being deleted",
-		File:   "pkg/manager/member/store/departure.go",
+		File:   "pkg/manager/member/store/replacement.go",
 		Old:    "	if err := t.Controls.PodControl.Delete(ctx, pod); err != nil {",
 		New:    "	if err := t.Controls.PodControl.Delete(ctx, m.Pod); err != nil {",
 		Caught: "TestClaimAndPodDeletedTogether", Unit: "pkg/manager/member/store",
@@ -66,7 +66,7 @@ var Found = []Bug{
 	},
 	{
 		Name: "a PD whose disk was lost before a new spec is never replaced",
-		File: "pkg/manager/member/pd/replacement.go",
+		File: "pkg/manager/member/pd/failover.go",
 		Old:  "	if started.IsZero() || c.Now.Sub(started) <=",
 		New:  "	if !started.IsZero() || c.Now.Sub(started) <=",
 		// The model finds it with some seeds of TestChangesOfMind.
@@ -74,7 +74,7 @@ var Found = []Bug{
 	},
 	{
 		Name:   "a quorum that is lost amid the removal of a PD is lost for ever",
-		File:   "pkg/manager/member/pd/change.go",
+		File:   "pkg/manager/member/pd/membership_change.go",
 		Old:    "	return c.PDState.Err != nil && c.Now.Sub",
 		New:    "	return c.PDState.Err == nil && c.Now.Sub",
 		Caught: "TestDecideChange", Unit: "pkg/manager/member/pd", // likewise
@@ -88,7 +88,7 @@ var Found = []Bug{
 	},
 	{
 		Name:   "PDs that have no leader are restarted by nobody while one of them is away",
-		File:   "pkg/manager/member/pd/remediation.go",
+		File:   "pkg/manager/member/pd/leaderless.go",
 		Old:    "return observed.IsRecovering(p, c.Now) })",
 		New:    "return !observed.IsPodReady(p) })",
 		Caught: "TestUndisturbed/pds-are-wedged-and-one-is-away",
@@ -102,23 +102,23 @@ var Found = []Bug{
 	},
 	{
 		Name:   "the last PD is not replaced while it has not joined",
-		File:   "pkg/manager/member/pd/replacement.go",
+		File:   "pkg/manager/member/pd/failover.go",
 		Old:    "m.State == observed.Joining && (observed.StartedAt",
 		New:    "m.State == observed.Joining && (m.Pod != nil || observed.StartedAt",
 		Caught: "TestUnjoinedPDIsReplaced", Unit: "pkg/manager/member/pd",
 	},
 	{
 		Name:   "a scale-out of PD is not taken back while another PD is gone",
-		File:   "pkg/manager/member/pd/change.go",
+		File:   "pkg/manager/member/pd/membership_change.go",
 		Old:    "		if m.State == observed.Joined { //",
 		New:    "		{ //",
-		Caught: "TestCancelScaleOutWithoutPD", Unit: "pkg/manager/member/pd",
+		Caught: "TestCancelScaleOutWithoutPD",
 	},
 	{
 		Name:   "a PD that could not come back is restarted for want of a leader",
-		File:   "pkg/manager/member/pd/remediation.go",
-		Old:    " && why == \"\"",
-		New:    "",
+		File:   "pkg/manager/member/pd/leaderless.go",
+		Old:    " && why == nil {\n\t\t\ttarget",
+		New:    " {\n\t\t\ttarget",
 		Caught: "TestUnreschedulablePDIsNotRestarted", Unit: "pkg/manager/member/pd",
 	},
 	{
@@ -130,7 +130,7 @@ var Found = []Bug{
 	},
 	{
 		Name:   "a node that stays cordoned loses its turn for good",
-		File:   "pkg/manager/member/store/node_drain.go",
+		File:   "pkg/manager/member/store/evictor.go",
 		Old:    "c.Now.Sub(since)/turn%2 == 1",
 		New:    "c.Now.Sub(since)/turn >= 1",
 		Caught: "TestDecideNodeDrain", Unit: "pkg/manager/member/store",
@@ -151,7 +151,7 @@ var Found = []Bug{
 	},
 	{
 		Name:   "a PD that a new spec breaks loses its volume again and again",
-		File:   "pkg/manager/member/pd/replacement.go",
+		File:   "pkg/manager/member/pd/failover.go",
 		Old:    "!m.IsOutdated() && !wasCreatedWithClaim(m)",
 		New:    "!m.IsOutdated()",
 		Caught: "TestDecideReplacement", Unit: "pkg/manager/member/pd",
@@ -165,9 +165,9 @@ var Found = []Bug{
 	},
 	{
 		Name:   "a dead store whose claim has been deleted is never replaced",
-		File:   "pkg/manager/member/store/lost.go",
-		Old:    "if m.Claim == nil || m.IsRetired() || m.BeingReplaced() != 0 ||",
-		New:    "if m.Claim == nil || m.ClaimTerminating() || m.IsRetired() || m.BeingReplaced() != 0 ||",
+		File:   "pkg/manager/member/store/failover.go",
+		Old:    "if !hasLiveClaim(m) || m.BeingReplaced() != 0 ||",
+		New:    "if !hasLiveClaim(m) || m.ClaimTerminating() || m.BeingReplaced() != 0 ||",
 		Caught: "TestDecideFailover", Unit: "pkg/manager/member/store",
 	},
 	{
@@ -199,12 +199,11 @@ var Found = []Bug{
 		Caught: "TestPlanArguments", Unit: "pkg/desired",
 	},
 	{
-		Name: "a kubelet's probes fill a store with connections",
-		File: "cmd/launcher/hooks.go",
-		Old:  "	open, err := sockets.Listens(env.procNet, port)\n",
-		New: "	_, err = sockets.Listens(env.procNet, port)\n	open := probe.TCP(context.Background(), " +
-			"address) == nil\n",
-		Caught: "TestProbe", Unit: "cmd/launcher",
+		Name:   "a kubelet's probes fill a store with connections",
+		File:   "cmd/launcher/hooks.go",
+		Old:    "!link.IsListening(address)",
+		New:    "!link.IsListening(address) || probe.TCP(context.Background(), address) != nil",
+		Caught: "TestProbeOfStore", Unit: "cmd/launcher",
 	},
 	{
 		Name:   "a readiness probe ends a proxy that has no route yet",

@@ -41,8 +41,8 @@ var Planted = []Bug{
 	{
 		Name:   "of the signs of a drained store, the replicas that are being filled are not looked at",
 		File:   "pkg/manager/member/store/drain_confirmation.go",
-		Old:    "cell.Leader == nil || len(cell.PendingPeers) > 0 || len(cell.DownPeers) > 0 ||\n",
-		New:    "cell.Leader == nil || len(cell.DownPeers) > 0 ||\n",
+		Old:    "cell.Leader == nil || len(cell.PendingPeers) > 0 || len(cell.DownPeers) > 0",
+		New:    "cell.Leader == nil || len(cell.DownPeers) > 0",
 		Caught: "TestUndisturbed/store-5-to-3",
 	},
 	{
@@ -80,7 +80,7 @@ var Planted = []Bug{
 	// PD's membership.
 	{
 		Name: "a PD is removed from the membership before its process has ended",
-		File: "pkg/manager/member/pd/change.go",
+		File: "pkg/manager/member/pd/membership_change.go",
 		Old:  "	case removePod:\n",
 		New: "	case removePod:\n		if m.PD != nil {\n			return t.PD.RemoveMember(ctx, " +
 			"m.PD.ID)\n		}\n",
@@ -88,7 +88,7 @@ var Planted = []Bug{
 	},
 	{
 		Name:   "a PD is removed from the membership by what an old view says of its volume",
-		File:   "pkg/manager/member/pd/change.go",
+		File:   "pkg/manager/member/pd/membership_change.go",
 		Old:    "	return claim == nil || claim.UID != desired.PDReplacementFrom(c.StartConfigMap).Claim, nil",
 		New:    "	return claim == nil || claim.UID != \"\", nil",
 		Caught: "TestStaleClaimRemovesNoMember", Unit: "pkg/manager/member/pd",
@@ -102,7 +102,7 @@ var Planted = []Bug{
 	},
 	{
 		Name:   "a PD is replaced while the others have no quorum",
-		File:   "pkg/manager/member/pd/replacement.go",
+		File:   "pkg/manager/member/pd/failover.go",
 		Old:    "	return cmp.Or(enoughToReplace(c), othersHealthy(c, m))\n",
 		New:    "	return cmp.Or(enoughToReplace(c))\n",
 		Caught: "TestDecideReplacement", Unit: "pkg/manager/member/pd",
@@ -110,13 +110,13 @@ var Planted = []Bug{
 	{
 		Name:   "after the bootstrap PDs are still told to form a new cluster",
 		File:   "pkg/manager/member/pd/membership.go",
-		Old:    "	if !c.IsBootstrapped() && !hasMemberData(c) {\n		membership.State = launch.ClusterNew",
-		New:    "	if c.Object != nil {\n		membership.State = launch.ClusterNew",
+		Old:    "if !c.IsBootstrapped() && !hasMemberData(c) {",
+		New:    "if c.Object != nil {",
 		Caught: "TestUndisturbed/pd-3-to-5",
 	},
 	{
 		Name:   "PD is restarted in the middle of an election",
-		File:   "pkg/manager/member/pd/remediation.go",
+		File:   "pkg/manager/member/pd/leaderless.go",
 		Old:    "	return 3*c.Object.Spec.PD.Config.LeaderLease.Duration + 5*time.Second",
 		New:    "	return 2 * time.Second",
 		Caught: "TestPDTrouble/upgrade-store", Only: "leaderless",
@@ -124,18 +124,18 @@ var Planted = []Bug{
 
 	// One disruption at a time.
 	{
-		Name: "PDs are upgraded whatever their health",
-		File: "pkg/observed/health.go",
-		Old: "		if !IsPodReady(m.Pod) && !starved {\n" +
-			"			return fmt.Sprintf(\"pod %s is not ready\", m.Name)",
-		New:    "		if m.Pod == nil && starved {\n			return fmt.Sprintf(\"pod %s is not ready\", m.Name)",
+		Name:   "PDs are upgraded whatever their health",
+		File:   "pkg/observed/health.go",
+		Old:    "if !IsPodReady(m.Pod) && !starved {",
+		New:    "if m.Pod == nil && starved {",
 		Caught: "TestUndisturbed/upgrade-pd",
 	},
 	{
-		Name:   "stores are stopped with leaders on them",
-		File:   "pkg/manager/member/store/upgrade.go",
-		Old:    "!done {\n		return err\n	}\n	if t.Action != restartNow {",
-		New:    "!done && leaders == 0 {\n		return err\n	}\n	if false {",
+		Name: "stores are stopped with leaders on them",
+		File: "pkg/manager/member/store/upgrader.go",
+		Old:  "Prepare: moveLeadersAway,",
+		New: "Prepare: func(ctx context.Context, t *manager.Turn) (bool, error) {\n" +
+			"return false, manager.RestartPod(ctx, t.Controls, t.Member)\n},",
 		Caught: "TestUndisturbed/upgrade-store",
 	},
 	{
@@ -146,53 +146,47 @@ var Planted = []Bug{
 		Caught: "TestLeaderReturnsBeforeRestart", Unit: "pkg/manager/member/store",
 	},
 	{
-		Name: "a store on a cordoned node is let go with leaders on it",
-		File: "pkg/manager/member/store/node_drain.go",
-		Old: "	if t.CheckConditions() != nil {\n		t.RetryAfter(leaderPollInterval)\n		return nil\n" +
-			"	}\n	pod := t.Member.Pod\n" +
-			"	if observed.IsPodReady(pod) { // PD gives no leaders to a store that is not ready\n" +
-			"		if ok, err := blockTransfersAndRecheck(ctx, t, leaving...); err != nil || !ok {\n" +
-			"			t.RetryAfter(slotRetryInterval)\n			return err\n		}\n	}\n",
-		New:    "	pod := t.Member.Pod\n",
+		Name:   "a store on a cordoned node is let go with leaders on it",
+		File:   "pkg/manager/member/store/evictor.go",
+		Old:    "\treturn true, nil\n}\n\n// runEviction",
+		New:    "\treturn false, setEvictableLabel(ctx, t, new(\"true\"))\n}\n\n// runEviction",
 		Caught: "TestUndisturbed/drain-a-node",
 	},
 	{
-		Name: "a store that may be evicted is in two disruption budgets",
-		File: "pkg/desired/budgets.go",
-		Old: "	shut.Spec.Selector.MatchExpressions = []metav1.LabelSelectorRequirement{{Key: " +
-			"naming.LabelEvictable, Operator: metav1.LabelSelectorOpDoesNotExist}}\n",
-		New:    "",
+		Name:   "a store that may be evicted is in two disruption budgets",
+		File:   "pkg/desired/budgets.go",
+		Old:    "\t\tKey: naming.LabelEvictable, Operator: metav1.LabelSelectorOpDoesNotExist,",
+		New:    "\t\tKey: \"none\", Operator: metav1.LabelSelectorOpDoesNotExist,",
 		Caught: "TestUndisturbed/drain-a-node",
 	},
 	{
 		Name:   "the second PD is added before it runs",
-		File:   "pkg/manager/member/pd/change.go",
+		File:   "pkg/manager/member/pd/membership_change.go",
 		Old:    "	if m.Pod == nil || m.Pod.DeletionTimestamp != nil || observed.StartedAt(m.Pod).IsZero() ||",
 		New:    "	if m.Pod == nil ||",
 		Caught: "TestUndisturbed/pd-1-to-3",
 	},
 	{
 		Name:   "a spare that has not come up yet is removed again",
-		File:   "pkg/manager/member/store/removal.go",
+		File:   "pkg/manager/member/store/scaler.go",
 		Old:    "!c.AreStoresKnown() || !areWantedStoresServing(c)",
 		New:    "!c.AreStoresKnown() || !areWantedStoresServing(c) && c.Now.IsZero()",
 		Caught: "TestCrashAtEachWrite/wiped-store",
 	},
 	{
-		Name: "several stores are removed at once",
-		File: "pkg/manager/member/store/departure.go",
-		Old:  "	want, err := desired.StoreStatefulSet(t.Cluster.Object, replicas, t.Cluster.LauncherImage)",
-		New: "	want, err := desired.StoreStatefulSet(t.Cluster.Object, min(replicas, " +
-			"t.Cluster.Object.Spec.Store.Replicas), t.Cluster.LauncherImage)",
+		Name:   "several stores are removed at once",
+		File:   "pkg/manager/member/store/decommission.go",
+		Old:    "&t.Cluster.Store, m.Ordinal, event)",
+		New:    "&t.Cluster.Store, min(m.Ordinal, t.Cluster.Object.Spec.Store.Replicas), event)",
 		Caught: "TestUndisturbed/store-5-to-3",
 	},
 	{
 		Name: "all stores start at once on an empty cluster",
 		File: "pkg/manager/member/store/replicas.go",
-		Old: "		return max(have, 1), manager.Cause{Reason: v1alpha1.ReasonWaitingForBootstrap, Message: " +
-			"\"waiting for the first store to create the first cells\"}",
-		New: "		return max(have, want), manager.Cause{Reason: v1alpha1.ReasonWaitingForBootstrap, Message: " +
-			"\"waiting for the first store to create the first cells\"}",
+		Old: "return max(have, 1), manager.Cause{\n\t\t\tReason:  v1alpha1.ReasonWaitingForBootstrap,\n" +
+			"\t\t\tMessage: \"waiting for the first",
+		New: "return max(have, want), manager.Cause{\n\t\t\tReason:  v1alpha1.ReasonWaitingForBootstrap,\n" +
+			"\t\t\tMessage: \"waiting for the first",
 		Caught: "TestUndisturbed/create",
 	},
 	{
@@ -205,8 +199,8 @@ var Planted = []Bug{
 	{
 		Name:   "a paused cluster is not left alone",
 		File:   "pkg/controller/cellcluster/sync.go",
-		Old:    "	case v.Object.Spec.Paused:\n",
-		New:    "	case v.Object.Spec.Paused && v.Now.IsZero():\n",
+		Old:    "\tcase c.Object.Spec.Paused:\n",
+		New:    "\tcase c.Object.Spec.Paused && c.Now.IsZero():\n",
 		Caught: "TestUndisturbed/pause-and-go-on",
 	},
 
@@ -220,9 +214,9 @@ var Planted = []Bug{
 	},
 	{
 		Name:   "a conflict ends a sync for good",
-		File:   "pkg/controller/cellcluster/controller.go",
-		Old:    "		c.queue.AddRateLimited(k)\n		c.recordSync(took, \"conflict\")",
-		New:    "		c.queue.Forget(k)\n		c.recordSync(took, \"conflict\")",
+		File:   "pkg/controller/queue.go",
+		Old:    "result = \"conflict\"",
+		New:    "return",
 		Caught: "TestAnswers/autoscaling-on-and-off", Only: "conflict",
 	},
 	{
@@ -233,18 +227,17 @@ var Planted = []Bug{
 		Caught: "TestUndisturbed/create",
 	},
 	{
-		Name: "one look buries a store",
-		File: "pkg/manager/member/store/departure.go",
-		Old: "!x.observations.confirmed(t.Cluster.Object.UID, m.Store, t.Cluster.PDState, " +
-			"t.CheckConditions() == nil, heartbeat)",
+		Name:   "one look buries a store",
+		File:   "pkg/manager/member/store/decommission.go",
+		Old:    "!drains.confirmed(c.Object.UID, m.Store, c.PDState, t.CheckConditions() == nil, heartbeat)",
 		New:    "t.CheckConditions() != nil",
 		Caught: "TestTombstoneNeedsTwoObservations", Unit: "pkg/manager/member/store",
 	},
 	{
 		Name:   "a drain is begun from bad health",
 		File:   "pkg/manager/operation.go",
-		Old:    "slices.Concat(x.Start, x.Always, x.Commit)",
-		New:    "slices.Concat(x.Always, x.Commit)",
+		Old:    "slices.Concat(x.Start, x.Always, x.Commit, x.Steps[s.Action])",
+		New:    "slices.Concat(x.Always, x.Commit, x.Steps[s.Action])",
 		Caught: "TestDrainNeedsFullHealth", Unit: "pkg/manager/member/store",
 	},
 	{

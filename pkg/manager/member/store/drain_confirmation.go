@@ -28,9 +28,9 @@ func IsDrained(c *observed.Cluster, m *observed.Member) bool {
 	}
 	for i := range s.Cells {
 		cell := &s.Cells[i]
-		if _, on := cell.PeerOn(store.ID); on || cell.Leader == nil || len(cell.PendingPeers) > 0 ||
-			len(cell.DownPeers) > 0 ||
-			len(cell.Peers) < s.System.MaxReplicas {
+		_, isOnStore := cell.PeerOn(store.ID)
+		isUnsettled := cell.Leader == nil || len(cell.PendingPeers) > 0 || len(cell.DownPeers) > 0
+		if isOnStore || isUnsettled || len(cell.Peers) < s.System.MaxReplicas {
 			return false
 		}
 	}
