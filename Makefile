@@ -67,7 +67,7 @@ bench: ## Benchmark the operator on a real API server.
 	hack/test.sh bench
 
 .PHONY: proof
-proof: ## Prove that no acknowledged write is lost, and write docs/proof.md. Takes two hours.
+proof: ## Test upgrades and failures under load on the stand-in, and write docs/proof.md. Takes two hours.
 	hack/proof.sh
 
 ##@ try

@@ -8,5 +8,8 @@
 // keys in parallel, and writes all answers at once. The table in commands.go defines how each command is
 // answered.
 //
+// A write is never repeated once the proxy may have received it; see exchange.go. What happens when a store dies is
+// decided behind the proxy, in ../link/router.go.
+//
 // The package runs next to the proxy and must not import Kubernetes packages.
 package gateway

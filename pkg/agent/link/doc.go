@@ -13,4 +13,6 @@
 //
 // A pod that is silent for 3 s counts as lost. The links close all connections to the pod, and refuse new ones until
 // its link answers again.
+//
+// The link also routes a proxy's requests: router.go says what happens to a request whose store refuses it, or dies.
 package link

@@ -5,10 +5,7 @@
 // its program. Only the operator decides the membership.
 //
 // The package is pure. It encodes, validates and fills in plans, and uses no clock, network, file system or
-// Kubernetes. Its subpackages carry out a plan: launch/boot waits for what the program needs and runs it,
-// launch/link carries its connections, launch/introduce makes replicas known to each other, launch/membership
-// decides whether a PD may start, launch/pushed serves the metrics that a store pushes, and launch/probe and
-// launch/drain serve the kubelet's hooks.
+// Kubernetes. Package launcher carries out a plan.
 //
 // A pod keeps the launcher that it was created with, while operators of later releases may rewrite its plan.
 // Plans are therefore decoded strictly, a new field requires a new PlanVersion, and the operator writes the
