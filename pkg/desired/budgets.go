@@ -47,13 +47,14 @@ func disruptionBudget(
 		ObjectMeta: objectMeta(c, name, component),
 		Spec: policyv1.PodDisruptionBudgetSpec{
 			MaxUnavailable:             &limit,
-			Selector:                   &metav1.LabelSelector{MatchLabels: workloadLabel(c, component)},
+			Selector:                   &metav1.LabelSelector{MatchLabels: WorkloadLabel(c, component)},
 			UnhealthyPodEvictionPolicy: &policy,
 		},
 	}
 }
 
-func workloadLabel(c *v1alpha1.CellCluster, component naming.Component) map[string]string {
+// WorkloadLabel returns the label by which the PDBs of a component select its pods.
+func WorkloadLabel(c *v1alpha1.CellCluster, component naming.Component) map[string]string {
 	return map[string]string{naming.LabelWorkload: naming.Workload(c.Name, component)}
 }
 

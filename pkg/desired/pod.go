@@ -22,7 +22,7 @@ func podTemplate(c *v1alpha1.CellCluster, component componentParts, launcherImag
 	t := corev1.PodTemplateSpec{
 		ObjectMeta: metav1.ObjectMeta{
 			Labels: mergeMaps(component.spec.Labels, naming.Labels(c.Name, component.name),
-				workloadLabel(c, component.name)),
+				WorkloadLabel(c, component.name)),
 			Annotations: mergeMaps(component.spec.Annotations, map[string]string{
 				"kubectl.kubernetes.io/default-container": string(component.name),
 				// Without this annotation, cluster-autoscaler never removes a node that runs such a pod.

@@ -115,7 +115,7 @@ func restoreLabels[T control.Object](
 ) error {
 	missing := appendMissingLabels(nil, o, want)
 	if len(missing) == 0 {
-		return nil // the caches are behind
+		return nil
 	}
 	if err := patcher.PatchMetadata(ctx, o, control.Metadata{Labels: missing[0].Labels}); err != nil {
 		return err

@@ -267,3 +267,19 @@ func TestReportLostClaims(t *testing.T) {
 		r.Problems)
 	assert.Empty(t, f.Writes())
 }
+
+// A pod without the workload label is in no PDB, so the label is restored at once, even while PD does not answer.
+func TestWorkloadLabelIsRestored(t *testing.T) {
+	cc := Cluster("demo", Bootstrapped)
+	cc.Status.ClusterID = "" // this test is not about IDs
+	for _, component := range []naming.Component{naming.PD, naming.Store, naming.Proxy} {
+		f := Settled(cc)
+		pod := Pod(cc, component, 1, Ready, func(p *corev1.Pod) { delete(p.Labels, naming.LabelWorkload) })
+		f.Add(pod)
+		m := meta.NewManager(f.Controls, newHiddenObjects(f), labelDelay)
+		_, err := m.Sync(t.Context(), f.Observe(cc, PDState(cc, Unreachable)))
+		require.NoError(t, err)
+		assert.Equal(t, []string{"patch Pod " + pod.Name}, f.Writes())
+		assert.Equal(t, "demo-"+string(component), f.Pods.Get(Namespace, pod.Name).Labels[naming.LabelWorkload])
+	}
+}

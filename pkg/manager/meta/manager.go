@@ -19,7 +19,9 @@ import (
 
 	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
 	"github.com/deepfabric/elasticell-operator/pkg/control"
+	"github.com/deepfabric/elasticell-operator/pkg/desired"
 	"github.com/deepfabric/elasticell-operator/pkg/manager"
+	"github.com/deepfabric/elasticell-operator/pkg/naming"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
 )
 
@@ -62,7 +64,23 @@ func (m *Manager) Sync(ctx context.Context, c *observed.Cluster) (manager.Result
 	reportClaimProblems(c, &r)
 	reportRefusedEviction(c, &r)
 	reportNonMemberPods(c, &r)
-	return r, errors.Join(m.writeIDLabels(ctx, c, &r), m.adoptOrphans(ctx, c, &r))
+	return r, errors.Join(m.writeIDLabels(ctx, c, &r), m.adoptOrphans(ctx, c, &r), m.restoreWorkloadLabels(ctx, c))
+}
+
+// restoreWorkloadLabels gives pods the label back by which their PDB selects them. Without that label, a pod could be
+// evicted at any time.
+func (m *Manager) restoreWorkloadLabels(ctx context.Context, c *observed.Cluster) error {
+	var errs []error
+	restore := func(component naming.Component, pods []*corev1.Pod) {
+		want := desired.WorkloadLabel(c.Object, component)
+		for _, p := range pods {
+			errs = append(errs, restoreLabels(ctx, m, m.controls.PodControl, c, "pod", p, want))
+		}
+	}
+	restore(naming.PD, c.PD.Pods())
+	restore(naming.Store, c.Store.Pods())
+	restore(naming.Proxy, c.Proxy.Pods)
+	return errors.Join(errs...)
 }
 
 // reportRefusedEviction reports a pod that cannot be evicted from its node. Kubernetes itself only tells

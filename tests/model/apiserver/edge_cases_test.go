@@ -232,6 +232,7 @@ func TestLabelsRemovedByHand(t *testing.T) {
 		{"pod", "demo-store-1", naming.LabelManagedBy},
 		{"pod", "demo-store-1", naming.LabelInstance},
 		{"pod", "demo-store-1", naming.LabelStoreID},
+		{"pod", "demo-store-2", naming.LabelWorkload},
 		{"claim", "data-demo-pd-0", naming.LabelManagedBy},
 		{"claim", "data-demo-store-0", naming.LabelInstance},
 		{"claim", "data-demo-store-0", naming.LabelClusterID},
