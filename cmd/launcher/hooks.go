@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/netip"
 	"os"
 	"strconv"
 	"time"
@@ -25,7 +26,8 @@ import (
 func runProbe(ctx context.Context, env environment, args []string) error {
 	flags := newFlags("probe", env)
 	timeout := flags.Duration("timeout", 2*time.Second, "how long the answer may take")
-	address := flags.String("address", "", "HOST:PORT to ask (default the pod's IP and the program's port)")
+	address := flags.String("address", "",
+		"HOST:PORT to ask; for a store, an IPv4 address in this pod (default the program's address)")
 	rest, err := parseArgs(flags, args)
 	if err != nil {
 		return err
@@ -70,6 +72,9 @@ func checkStoreListens(env environment, address string) error {
 			return err
 		}
 		address = net.JoinHostPort(ip, strconv.Itoa(naming.StoreClientPort))
+	}
+	if a, err := netip.ParseAddrPort(address); err != nil || !a.Addr().Is4() {
+		return fmt.Errorf("%w: the address of a store must be an IPv4 address with a port, got %q", errUsage, address)
 	}
 	if !link.IsListening(address) {
 		return fmt.Errorf("%s is not open: PD has not accepted the store yet", address)

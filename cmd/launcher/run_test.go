@@ -114,6 +114,8 @@ func TestProbeOfStore(t *testing.T) {
 	got := runCommand(t, pod, "probe", "store")
 	assert.Equal(t, 1, got.code)
 	assert.Contains(t, got.stderr, address+" is not open: PD has not accepted the store yet")
+	got = runCommand(t, pod, "probe", "store", "--address", "[::1]:10801")
+	assert.Contains(t, got.stderr, "must be an IPv4 address with a port")
 
 	store, err := net.Listen("tcp", address)
 	require.NoError(t, err)

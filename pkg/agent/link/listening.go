@@ -13,7 +13,7 @@ import (
 // store never closes an idle connection. It does not listen either, so the program can take the address at any time.
 func IsListening(address string) bool {
 	a, err := netip.ParseAddrPort(address)
-	if err != nil {
+	if err != nil || !a.Addr().Is4() {
 		return false
 	}
 	syscall.ForkLock.RLock() // no program that the launcher starts meanwhile may inherit the socket
