@@ -10,12 +10,13 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	storagev1 "k8s.io/api/storage/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/informers"
 	"k8s.io/client-go/tools/cache"
 
-	"github.com/deepfabric/elasticell-operator/pkg/apis/deepfabric/v1alpha1"
+	"github.com/deepfabric/elasticell-operator/pkg/client/clientset/versioned/scheme"
 	"github.com/deepfabric/elasticell-operator/pkg/observed"
 )
 
@@ -54,8 +55,6 @@ func (s *Informers) indexerOf(o runtime.Object) cache.Indexer {
 	}
 	var informer cache.SharedIndexInformer
 	switch o.(type) {
-	case *v1alpha1.CellCluster:
-		informer = x.Cells.Deepfabric().V1alpha1().CellClusters().Informer()
 	case *appsv1.StatefulSet:
 		informer = x.Kube.Apps().V1().StatefulSets().Informer()
 	case *appsv1.Deployment:
@@ -80,8 +79,17 @@ func (s *Informers) indexerOf(o runtime.Object) cache.Indexer {
 		informer = shared.Core().V1().PersistentVolumes().Informer()
 	case *storagev1.StorageClass:
 		informer = shared.Storage().V1().StorageClasses().Informer()
-	default:
-		return nil
+	default: // one of the operator's own kinds, or a kind without a cache
+		kinds, _, err := scheme.Scheme.ObjectKinds(o)
+		if err != nil {
+			return nil
+		}
+		resource, _ := meta.UnsafeGuessKindToResource(kinds[0])
+		own, err := x.Cells.ForResource(resource)
+		if err != nil {
+			return nil
+		}
+		informer = own.Informer()
 	}
 	return informer.GetIndexer()
 }

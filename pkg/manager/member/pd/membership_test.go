@@ -58,7 +58,7 @@ func TestDecideMembership(t *testing.T) {
 }
 
 // An existing StatefulSet is resized only together with the membership.
-func TestDecideReplicas(t *testing.T) {
+func TestScalerReplicas(t *testing.T) {
 	fresh, old := Cluster("demo"), Cluster("demo", Bootstrapped)
 	set := func(c *v1alpha1.CellCluster, n int32) func(*FakeDependencies) {
 		return func(f *FakeDependencies) {

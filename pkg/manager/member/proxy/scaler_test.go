@@ -32,7 +32,7 @@ func handOverToAutoscaler(f *FakeDependencies, replicas int32) {
 	f.Add(d)
 }
 
-func TestDecideReplicas(t *testing.T) {
+func TestScalerReplicas(t *testing.T) {
 	fixed, scaled := Cluster("demo", Bootstrapped), Cluster("demo", Bootstrapped, withAutoscaling)
 	none := Cluster("demo", Bootstrapped, withAutoscaling, func(c *v1alpha1.CellCluster) {
 		c.Spec.Proxy.Replicas = new(int32(0))

@@ -13,6 +13,8 @@ import (
 	"github.com/deepfabric/elasticell-operator/pkg/pdapi"
 )
 
+// The table in pkg/controller/cellcluster/operations.go says which operation needs which of these checks.
+
 // LeadersMoved requires that a store leads no cell that another store could lead.
 func LeadersMoved(c *observed.Cluster, m *observed.Member) error { return leadersLeft(c, m.Store.ID) }
 

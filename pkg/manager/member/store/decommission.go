@@ -19,7 +19,8 @@ import (
 //  3. Once it holds nothing, it becomes a tombstone.
 //  4. Its pod and its claim are deleted. The StatefulSet creates both again if the spec asks for the ordinal.
 //
-// PD itself moves the replicas of a store that is lost, so the first step is left out.
+// PD itself moves the replicas of a store that is lost, so the first step is left out. The table in
+// pkg/controller/cellcluster/operations.go says when each step may be taken.
 type decommission struct {
 	purpose    string // of the leader eviction
 	annotation string // marks the PVC

@@ -36,7 +36,7 @@ func addStatefulSet(t *testing.T, f *FakeDependencies, n int32) {
 const noStatefulSet = -1
 
 // One store starts first. The others follow once the status has recorded that it created the first cells.
-func TestDecideReplicas(t *testing.T) {
+func TestScalerReplicas(t *testing.T) {
 	fresh := Cluster("demo")
 	tests := map[string]struct {
 		cluster *v1alpha1.CellCluster

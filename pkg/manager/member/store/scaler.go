@@ -12,8 +12,11 @@ import (
 )
 
 // Scaler changes the number of stores. Stores are added at once; see Replicas. Stores beyond spec.store.replicas are
-// removed one at a time, the highest ordinal first; see decommission for the steps. The rows RemoveStore and
-// FinishStoreRemoval in pkg/controller/cellcluster/operations.go say when a store may be removed.
+// removed one at a time, the highest ordinal first; see decommission for the steps.
+//
+// A removal begins when spec.updatePolicy allows it, the cluster is healthy, and the other stores have room for the
+// data. PD drains the store once its leaders have moved away, and the pod goes once the store is a tombstone. The rows
+// RemoveStore and FinishStoreRemoval in pkg/controller/cellcluster/operations.go enforce these conditions.
 type Scaler struct{ drains *drainObservations }
 
 // ScaleIn moves the leaders away from the highest store, and then has PD drain it.
