@@ -81,7 +81,9 @@ func (r *release) read(t *testing.T) {
 		require.NoError(t, yaml.UnmarshalStrict(text, into))
 	}
 	read("cluster.yaml", r.cluster)
-	r.cluster.UID, r.cluster.Spec.Paused = "", false
+	// The fixture sets every field, also those that would keep the operator from starting or restarting pods.
+	spec := &r.cluster.Spec
+	r.cluster.UID, spec.Paused, spec.Suspend, spec.UpdatePolicy = "", false, false, nil
 	for _, component := range naming.Components() {
 		template := &corev1.PodTemplateSpec{}
 		read(string(component)+".yaml", template)
