@@ -78,7 +78,10 @@ check_gofmt() {
 check_vet() { in_modules go vet ./...; }
 
 # check_macos checks that the module and its tests build where many contributors work.
-check_macos() { GOOS=darwin GOARCH=arm64 go vet ./...; }
+check_macos() {
+	go build -C hack/tools -o "$tools/" ./typecheck
+	GOOS=darwin GOARCH=arm64 "$tools/typecheck" ./...
+}
 
 check_staticcheck() {
 	go build -C hack/tools -o "$tools/" honnef.co/go/tools/cmd/staticcheck
