@@ -31,6 +31,8 @@ func enterNetwork(ctx context.Context, args []string) error {
 	}
 	cmd := exec.CommandContext(ctx, self, args...)
 	cmd.Env = append(os.Environ(), networkMarker+"=1")
+	// The measured programs must run with the garbage collector's defaults, as they do in pods.
+	cmd.Env = append(cmd.Env, "GOGC=", "GOMEMLIMIT=")
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGTERM}
 	if uid, gid := os.Getuid(), os.Getgid(); uid != 0 {
