@@ -329,15 +329,20 @@ func removeMember(t *testing.T, c *testcluster.Cluster, victim *testcluster.PD) 
 	}
 }
 
+const isEtcdLeader = "etcd_server_is_leader 1"
+
 // A member that lost its data cannot start with the cluster state `new`. With `existing` it can start only
 // after its old member was removed and it was added again.
 func TestMemberLosesItsData(t *testing.T) {
 	t.Parallel()
 	c := testcluster.New(t, testcluster.Options{})
 	c.StartPDs()
-	victim := c.PDs[0]
-	if c.AwaitLeader() == victim {
-		victim = c.PDs[1]
+	// The start with `existing` fails because etcd's leader remembers how long the victim's log was. A new leader would
+	// not remember that, so the victim must not be etcd's leader, which need not be PD's.
+	followers := otherPDs(c, c.AwaitLeader())
+	victim := followers[0]
+	if _, metrics := getBody(t, "http://"+victim.Client+"/metrics"); strings.Contains(metrics, isEtcdLeader) {
+		victim = followers[1]
 	}
 	victim.Kill()
 	lose := func() { require.NoError(t, os.RemoveAll(victim.Data)) }
