@@ -281,22 +281,25 @@ func (l *Lab) labelsOf(kind, name string) map[string]string {
 // The status message, which kubectl get shows, reports the progress of an upgrade.
 func TestUpgradeProgressInStatus(t *testing.T) {
 	l := newReadyLab(t, ReplicatedCluster)
-	seen := map[string]bool{}
-	l.EditCluster(Set("spec.pd.image", "pd:2"), Set("spec.store.image", "store:2"))
-	l.WaitUntil(func() bool {
-		c := l.GetCluster()
-		line, _, _ := strings.Cut(c.Status.Message, ";")
-		seen[line] = true
-		return IsReady(c)
-	}, func() string { return "the cluster is ready" })
-	told := 0
-	for n := range 3 {
-		if seen[fmt.Sprintf("store %d/3 upgraded", n)] {
-			told++
-		}
+	// The status is written once a second, and simulated pods restart faster. So a finalizer holds each step.
+	setFinalizers := func(pod, list string) {
+		_, err := l.Kube.CoreV1().Pods(l.Namespace).Patch(t.Context(), pod, types.MergePatchType,
+			fmt.Appendf(nil, `{"metadata":{"finalizers":%s}}`, list), metav1.PatchOptions{})
+		require.NoError(t, err)
 	}
-	// The status is written once a second, so it may skip one of the steps.
-	assert.GreaterOrEqual(t, told, 2, "what was told: %v", seen)
+	held := []string{"demo-store-2", "demo-store-1"} // in the order of the upgrade
+	for _, pod := range held {
+		setFinalizers(pod, `["example.com/hold"]`)
+	}
+	l.EditCluster(Set("spec.pd.image", "pd:2"), Set("spec.store.image", "store:2"))
+	for upgraded, pod := range held {
+		want := fmt.Sprintf("store %d/3 upgraded", upgraded)
+		l.WaitUntil(func() bool { return strings.HasPrefix(l.GetCluster().Status.Message, want) }, func() string {
+			return fmt.Sprintf("the message begins with %q: %s", want, l.GetCluster().Status.Message)
+		})
+		setFinalizers(pod, "null")
+	}
+	l.AwaitReady()
 }
 
 // A pod whose claim was deleted does not wait forever.
