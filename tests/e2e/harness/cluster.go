@@ -199,10 +199,15 @@ func (c *Cluster) PDClient(t *testing.T) pdapi.Client {
 // StoreIDs returns the IDs of the stores that PD knows, by pod name.
 func (c *Cluster) StoreIDs(t *testing.T) map[string]uint64 {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-	defer cancel()
-	stores, err := c.PDClient(t).Stores(ctx)
-	require.NoError(t, err)
+	// After a node has returned, the Service may still lead to a PD that has not started again.
+	client := c.PDClient(t)
+	var stores []pdapi.Store
+	Eventually(t, "PD lists the stores", func() (err error) {
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		defer cancel()
+		stores, err = client.Stores(ctx)
+		return err
+	})
 	ids := map[string]uint64{}
 	for _, s := range stores {
 		ids[naming.PodAtAddress(c.Name, naming.Store, s.Address)] = s.ID
